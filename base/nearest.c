@@ -77,3 +77,18 @@ const char *nearest_name(const char *name, const char *const *names, const char 
     }
     return found;
 }
+
+bool name_is_misspelled(const char *name, const char *const *names)
+{
+    if (name_is_listed(name, names)) {
+        return false;
+    }
+    for (; *names != NULL; names++) {
+        size_t size = strlen(*names);
+
+        if (size >= 4 && size <= LONGEST && distance(name, *names) <= 1) {
+            return true;
+        }
+    }
+    return false;
+}

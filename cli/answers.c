@@ -137,6 +137,7 @@ static const struct answer_form forms[] = {
     LIST("mirrors/*/status", "looks"),
     LIST("overlaps", "overlaps"),
     LIST("unmatched-patterns", "patterns"),
+    LIST("withdrawn-tags", "images"),
     LIST("pipelines", "pipelines"),
     ONE("pipelines/*", "stages"),
     ONE("pipelines/*/change", "revision"),

@@ -2169,7 +2169,8 @@ paths:
                       required: [name, tool, workers, absent_since, database_time, database_is_old, waiting, running, failed, oldest, counting, more]
                       description: >-
                         Totals. workers counts those that have a database and requested a job within 10 minutes.
-                        counting means that the totals are not final, and more means that the lists are truncated. If
+                        counting means that the totals are not final, and more means that the lists are truncated.
+                        upgrading counts the images that must be matched again after the upgrade from 0.11. If
                         all active workers omit the gaps of their results, callers with the audit permission also get
                         blocked_by_old_workers, the pipelines that reject those workers' results
                   workers:
@@ -2716,6 +2717,17 @@ paths:
                       type: object
                       required: [group, through]
                       properties: {group: {type: string}, through: {type: string}}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/users/{user}/reinstate:
+    parameters:
+      - {name: user, in: path, required: true, schema: {type: string}}
+    post:
+      summary: Give an account the places that a deleted account of its name had in pipelines
+      operationId: reinstateUser
+      tags: [Users and rights]
+      x-caisson-right: admin
+      responses:
+        '204': {description: The account counts in every pipeline that lists its name}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/users/{user}/sources/{source}:
     parameters:
@@ -4737,6 +4749,7 @@ paths:
                         by: {type: string}
                         promotion: {type: string, nullable: true, description: The promotion that set the tag}
                         ends: {type: string, format: date-time, description: Only if the tag expires}
+                        is_unlisted: {type: boolean, description: 'Only if true: the tag can be pulled, but tags/list and the Helm index leave it out'}
                         bytes: {type: integer, nullable: true, description: 'Of the image with all platforms; null if a part is missing'}
                         platforms: {type: array, items: {type: string}, description: 'Such as linux/arm64; empty for an image without an index. With group, such an image has that of its config, if that can be read now'}
                         tags:
@@ -4750,6 +4763,7 @@ paths:
                               tag: {type: string}
                               is_match: {type: boolean, description: It has the text q}
                               ends: {type: string, format: date-time, description: Only if the tag expires}
+                              is_unlisted: {type: boolean, description: 'Only if true: the tag can be pulled, but tags/list and the Helm index leave it out'}
                         tag_count: {type: integer, description: 'With group, the number of the tags of the image'}
                         places: {type: array, items: {$ref: '#/components/schemas/ImagePlace'}, description: 'With group, the repositories in which the image has a tag and from which the caller may pull, including this one'}
                         vulnerabilities: {$ref: '#/components/schemas/Vulnerabilities'}
@@ -4898,6 +4912,7 @@ paths:
         - {name: platform, in: query, description: 'Such as linux/arm64; default: linux/amd64 if there is one, else the first', schema: {type: string}}
         - {name: vulnerabilities, in: query, description: "Add the counts, or the counts and the list", schema: {type: string, enum: [counts, list]}}
         - {name: advisories, in: query, description: 'With the list of vulnerabilities, add their titles, scores and links', schema: {type: boolean}}
+        - {name: last, in: query, description: 'With the list of vulnerabilities, the last of its previous page. Refused if the reports have changed since', schema: {type: string}}
         - {name: compare, in: query, description: 'The image before, as a digest, a tag, or REPOSITORY@DIGEST', schema: {type: string}}
       responses:
         '200':
@@ -5224,6 +5239,51 @@ paths:
                         stage: {type: string}
                         repositories: {type: string, description: The pattern of the stage}
                         remedy: {type: string, description: The command that removes the overlap}
+                  reserved:
+                    description: Repositories below a promotion-only stage, which accept no more content
+                    type: array
+                    items:
+                      type: object
+                      required: [name, pipeline, stage, repositories]
+                      properties:
+                        name: {type: string}
+                        pipeline: {type: string}
+                        stage: {type: string}
+                        repositories: {type: string, description: The pattern of the stage}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/withdrawn-tags:
+    get:
+      summary: List the withdrawn images that a channel still serves, or whose tags are still listed
+      description: >-
+        Only withdrawals from before version 0.12 leave tags in the list. Urgent images come first. At most 100 of them
+        are listed, and 100 others. The list is empty until all nodes are upgraded
+      operationId: getWithdrawnTags
+      tags: [Images]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The images
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [images, count, is_cut, is_migrating]
+                properties:
+                  images:
+                    type: array
+                    items:
+                      type: object
+                      required: [repository, digest, name, listed, channels, is_urgent]
+                      properties:
+                        repository: {type: string}
+                        digest: {type: string}
+                        name: {type: [string, 'null'], description: A listed tag that has named only this image}
+                        listed: {type: array, items: {type: string}, description: At most 16 of its tags in the tag list}
+                        channels: {type: array, items: {type: string}}
+                        is_urgent: {type: boolean, description: 'A channel serves it, its version is higher than the head''s, or the head is older than the withdrawal'}
+                  count: {type: integer, description: How many were found}
+                  is_cut: {type: boolean, description: 'The search stopped, because it would take too long'}
+                  is_migrating: {type: boolean, description: 'An upgrade is still recording earlier releases, so images may be missing'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/unmatched-patterns:
     get:
@@ -5305,7 +5365,7 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: cve, in: query, description: 'One whole id such as CVE-2026-1111 or GHSA-..., without wildcards', schema: {type: string}}
-        - {name: package, in: query, description: 'Its name as the scanner has it, without wildcards; this or cve is needed', schema: {type: string}}
+        - {name: package, in: query, description: 'Its name as the scanner has it, or a package URL, without wildcards; this or cve is needed', schema: {type: string}}
         - {name: match, in: query, description: 'part: package is any part of a name, in any letter case', schema: {type: string, enum: [exact, part], default: exact}}
         - {name: repository, in: query, description: Search only this one, schema: {type: string}}
         - name: installed
@@ -5446,10 +5506,22 @@ paths:
                         type: string
                         enum: [possible, first, absent, withdrawn, replaced, moving_tag, repeated, key_used]
                         description: >-
-                          first: nothing came before. absent, withdrawn, replaced: the state of the release.
-                          moving_tag: forward_only requires a version or a digest. repeated, key_used: the key was
+                          first: nothing came before. absent, withdrawn: the state of the release. replaced: it was
+                          replaced, and its image is deleted.
+                          moving_tag: the release needs a tag that has never moved, or a digest. repeated, key_used: the key was
                           used for this request, or for another one. Reasons are not compared.
-                      revision: {type: integer, description: The revision to go back to; 0 unless the outcome is possible}
+                      revision: {type: integer, description: 'The revision to go back to. 0 unless the outcome is possible; with is_predicted, it can be 0 then too'}
+                      is_predicted: {type: boolean, description: 'The request only has to say what is bad. The preview shows what it would do now, and the commit decides the heads'}
+                      name: {type: string, description: 'Only for a named release that the stage has had. Send it as release in withdraw'}
+                      still_served:
+                        type: array
+                        description: 'Only with release. The channels that now serve the image that the name first brought. After the commit, ask again: the rollback has succeeded if there is none'
+                        items:
+                          type: object
+                          required: [channel, release]
+                          properties:
+                            channel: {type: string, nullable: true, description: Null for a main channel without a tag}
+                            release: {type: string, nullable: true, description: 'The name of its head. Null if it has none, and its tag has not moved'}
                       repository: {type: string, nullable: true, description: The full name of the repository}
                       promotions: {type: array, description: The promotions that were requested with the key, items: {type: string}}
                       digest: {type: string, description: 'Of the release, if it is known'}
@@ -5556,7 +5628,7 @@ paths:
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
         - {name: severity, in: query, schema: {type: string, enum: [critical, high, medium, low, unknown]}, description: 'Only images with findings of this severity or higher, which are then listed'}
-        - {name: failing, in: query, schema: {type: boolean}, description: Only images that would not pass the evidence gates today}
+        - {name: failing, in: query, schema: {type: boolean}, description: 'Only images that would not pass the evidence gates today, even gates that only warn'}
         - {name: all, in: query, schema: {type: boolean}, description: Also all other images that have a tag}
         - {name: summary, in: query, schema: {type: boolean}, description: 'Only count the images, and list none'}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
@@ -5643,8 +5715,9 @@ paths:
       parameters:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
         - {name: format, in: query, schema: {type: string, enum: [json, env, kustomize, helm]}}
-        - {name: tag, in: query, schema: {type: string}, description: "Only images with this tag (default: the current release of each repository that entered last)"}
-        - {name: leading, in: query, schema: {type: boolean}, description: "Select the leading release of each repository. It cannot be combined with tag"}
+        - {name: tag, in: query, schema: {type: string}, description: "Pin this channel or tag (default: the head of the main channel)"}
+        - {name: leading, in: query, schema: {type: boolean}, description: "Has no effect, because the head of the main channel is the default"}
+        - {name: partial, in: query, schema: {type: boolean}, description: "Omit the repositories that cannot be pinned, and list them in warnings"}
         - {name: versions, in: query, schema: {type: boolean}, description: "Add the version of each image, by the tags that it has now"}
         - {name: charts, in: query, schema: {type: boolean, default: true}, description: "Set to false to omit Helm charts. The format helm always omits them"}
         - {name: registry, in: query, schema: {type: string}, description: "Registry for the image names (default: the Host of the request)"}
@@ -5654,7 +5727,7 @@ paths:
         - {name: n, in: query, schema: {type: integer, default: 10000, maximum: 10000}, description: The first images only}
       responses:
         '200':
-          description: One image per repository
+          description: One image per repository. Without partial, the response is 409 if a repository cannot be pinned
           content:
             application/json:
               schema:
@@ -5662,14 +5735,15 @@ paths:
                 required: [pipeline, stage, revision, raft_index, registry, images]
                 properties:
                   revision: {type: integer, nullable: true, description: "The revision at the requested time, or null if it was removed from the history"}
-                  leading: {type: boolean, description: As requested}
+                  leading: {type: boolean, description: True without tag}
+                  is_complete: {type: boolean, description: False if partial has left out a repository}
                   warnings:
                     type: array
-                    description: For each pinned image that does not lead, or that is withdrawn and pinned because no other release has a tag
+                    description: With partial, one for each repository that cannot be pinned
                     items:
                       type: object
                       required: [repository, code, message]
-                      properties: {code: {type: string, enum: [NOT_LEADING, WITHDRAWN]}}
+                      properties: {code: {type: string, enum: [NO_TAG, WITHDRAWN, QUARANTINED]}}
                   images:
                     type: array
                     items:
@@ -5752,6 +5826,8 @@ paths:
                     items:
                       type: object
                       required: [repository, stage, tag, from, to, by, promotion]
+                  platform_statuses: {$ref: '#/components/schemas/PlatformStatuses'}
+                  is_platform_statuses_cut: {type: boolean, description: There may be more reports about its images}
                   platform_evidence:
                     type: array
                     description: For an index, those of its images that have attachments
@@ -5898,7 +5974,10 @@ paths:
               schema:
                 type: object
                 required: [digest, statuses]
-                properties: {statuses: {type: array, items: {$ref: '#/components/schemas/Status'}}}
+                properties:
+                  statuses: {type: array, items: {$ref: '#/components/schemas/Status'}}
+                  platform_statuses: {$ref: '#/components/schemas/PlatformStatuses'}
+                  is_platform_statuses_cut: {type: boolean, description: There may be more reports about its images}
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Report the result of a check, with the caller as reporter
@@ -6058,7 +6137,7 @@ paths:
               properties:
                 digest: {type: string}
                 repositories: {type: string, description: 'A pattern. By default, all repositories for an administrator of the cluster. Others get one hold for each of their patterns that has the digest'}
-                mode: {type: string, enum: [block-promotion, block-pull]}
+                mode: {type: string, enum: [block-promotion, block-pull], description: 'Default: block-pull, which also withdraws receipts. Until the cluster has reached level 12, the default is block-promotion'}
                 reason: {type: string, maxLength: 512}
                 until: {type: string, format: date-time}
                 for: {type: string, example: 4h}
@@ -7109,8 +7188,11 @@ components:
         revision: {type: string}
         document:
           type: object
+          description: >-
+            As it was stored, without defaults. A stage without write is promotion-only, or open if it is the first and
+            has no from. A promotion-only stage without from follows the stage before it.
           properties:
-            forwardOnly: {type: boolean, description: A repeated request undoes no release and no rollback}
+            forwardOnly: {type: boolean, default: true, description: 'A repeated request undoes no release and no rollback. With false, the check history only warns'}
         yaml: {type: string, description: The document as caisson pipeline show prints it. Present only if it was requested}
         change_waits: {type: boolean, description: A change of it waits for approval}
     Candidate:
@@ -7174,10 +7256,11 @@ components:
               tag: {type: string}
               delete_tags: {type: array, maxItems: 16, description: Tags of the image to delete; this requires the permission delete, items: {type: string}}
               keep_release: {type: boolean, description: Only delete the tags}
+              release: {type: string, description: 'The bad release, as a tag or digest. A name covers all its builds and variants. Each channel goes to its best remaining release, so no items are needed. It cannot be combined with keep_release'}
         revision: {type: integer, description: The revision whose releases the items of a rollback restore}
-        revision_is_chosen: {type: boolean, description: 'The user chose the revision. Without this, a pipeline with forwardOnly refuses a rollback that undoes a rollback or a withdrawal (412, CONFLICT)'}
-        preview_index: {type: integer, description: The rollback is superseded if the releases of its repositories change after this index of the log}
-        hold: {type: string, enum: [stage, repository], description: 'The automatic promotions that a rollback with items or a revision holds; default: stage'}
+        revision_is_chosen: {type: boolean, description: 'The user chose the revision. Without this, a rollback that undoes a rollback or a withdrawal is refused (412, CONFLICT), unless forwardOnly is false'}
+        preview_index: {type: integer, description: The rollback is superseded if the releases of its repositories changed between this index of the log and the request}
+        hold: {type: string, enum: [stage, repository], description: 'The automatic promotions that a rollback with items, a revision or a named release holds. Default: stage with items or a revision, and otherwise none'}
         retire: {type: boolean, description: 'Allow withdrawing the last release of a repository, and keep none of its images for rollbacks'}
         expect: {type: object, additionalProperties: {type: string, nullable: true}}
         reason: {type: string, maxLength: 1024}
@@ -7231,11 +7314,12 @@ components:
         deleted_tags: {type: array, description: The tags that a rollback deletes, items: {$ref: '#/components/schemas/ReleaseImage'}}
         kept_tags:
           type: array
-          description: For an open or committed rollback, up to 20 tags by which deployment tools can still select a withdrawn release
+          description: For an open or committed rollback, up to 20 channel tags that stay on a withdrawn release, because they have no earlier one
           items: {type: object, required: [repository, tag, is_channel]}
         stops: {type: array, description: The open promotions that its withdrawals will stop, items: {type: string}}
         undoes: {type: array, description: The earlier rollbacks whose withdrawals an open rollback ends, items: {type: object, required: [promotion, revision, requester, reason, time]}}
         restores_revision: {type: integer, description: The revision whose releases a rollback restores}
+        is_withdrawal: {type: boolean, description: 'Present if it only withdraws, and its items are the heads that take over'}
         end_reason: {type: string, description: Why it ended without a commit}
         promotions:
           type: array
@@ -7309,7 +7393,7 @@ components:
             or whom the caller may not see
           items: {type: string}
         lacks_people: {type: boolean, description: Present only if it is certain that too few people can approve}
-        advice: {type: string, description: "Whom to ask for a missing approval, or what to do if nobody can approve. Show it instead of fix"}
+        advice: {type: string, description: "Whom to ask for a missing approval, what to do if nobody can approve, or where to attach missing evidence. Show it instead of fix"}
         code: {type: string}
         fix: {type: string}
         fixes:
@@ -7365,7 +7449,7 @@ components:
             has_scanners: {type: boolean, description: Whether the cluster has a scanner. Only if added is null}
         packages:
           type: object
-          description: Only for one service. Each entry has a name, and the lists of versions before and after
+          description: Only for one service. Each entry has a name, a purl that may be null, and the lists of versions before and after
           required: [added, removed, changed, unknown]
           properties:
             added: {type: array, nullable: true, items: {type: object}}
@@ -7427,7 +7511,7 @@ components:
       required: [state, reason, summary, promotion, revision]
       properties:
         state: {type: string, enum: [current, replaced, withdrawn]}
-        reason: {type: string, enum: [leads, beside, channel, successor, rollback, request]}
+        reason: {type: string, enum: [leads, beside, channel, successor, rollback, request], description: 'leads: it is the leading release, which is the head of the main channel'}
         summary: {type: string, description: 'The state and its reason in words, such as replaced by 1.5.0'}
         promotion: {type: string, nullable: true, description: 'The one by which it entered, was replaced or was withdrawn; null if that is not recorded'}
         revision: {type: integer, nullable: true, description: That of the promotion}
@@ -7489,8 +7573,10 @@ components:
       properties:
         complete: {type: integer, description: Searched in full}
         outdated: {type: integer, description: 'Searched in full, but a result is from an older database or a former key of its scanner'}
-        incomplete: {type: integer, description: 'A report has a gap, lacks the list of packages that the search needs, or has more findings than are listed'}
-        unreadable: {type: integer, description: 'No node could provide the findings, or a long report has left some out'}
+        incomplete: {type: integer, description: 'A report has a gap, lacks the list of packages that the search needs, has more findings than are listed, or was not read'}
+        unreadable: {type: integer, description: No node could provide the findings}
+        unverified: {type: integer, description: 'Among the incomplete and unreadable ones, those with an attachment that is not verified yet'}
+        too_large: {type: integer, description: 'Among them, those with a report that was too large to read in full'}
         not_scanned: {type: integer, description: 'Without a result or a verified report, including platforms that a remote has not fetched'}
     ScanOutcome:
       type: string
@@ -7563,7 +7649,8 @@ components:
             properties:
               signer: {type: string, description: 'A key of the pipeline, or a scanner of the registry'}
               is_attached: {type: boolean, description: False for the result of a scanner of the registry}
-              attachment: {type: string, description: 'With advisories, the id of an attached report. Get that attachment for its advisories'}
+              attachment: {type: string, description: 'With advisories, the id of an attached report'}
+              is_too_large: {type: boolean, description: 'Only if it was refused for its size, so that its counts are meaningless'}
               counts: {$ref: '#/components/schemas/Severities'}
               nothing: {type: string, nullable: true, description: Why the scanner found nothing to scan}
               outcome: {$ref: '#/components/schemas/ScanOutcome'}
@@ -7583,22 +7670,32 @@ components:
         waiting: {type: integer, description: Scans of its platforms that have no result or failure yet}
         unscanned: {type: array, items: {type: string}, description: Platforms without a report}
         absent: {type: array, items: {type: string}, description: 'Those of them that the repository does not have, as when a remote has not fetched them'}
-        unverified: {type: integer, description: 'Attachments that no gate has needed yet, which may be newer reports'}
+        unverified: {type: integer, description: 'Attachments that are not verified yet, which may be newer reports'}
+        refused: {type: array, items: {type: object, required: [platform, digest, cause]}, description: 'Attachments whose report was refused and is not replaced yet, at most one for each manifest; is_cut is set too'}
+        has_scanner: {type: boolean, description: 'Only without reports. Whether a scanner of the registry covers the repository'}
         is_cut: {type: boolean, description: 'Some reports are too long, or too many, to read'}
         is_unreadable: {type: boolean, description: 'The findings of a result could not be loaded now, so the list and the counts may be short; is_cut is set too'}
         list:
           type: array
-          description: Most severe first. For long reports, the counts include findings that are not listed
+          description: Most severe first, and up to 7 MiB. A finding that several reports have is listed once
           items:
             type: object
             required: [vulnerability, package, version, severity, is_fixable, fixed_in]
             properties:
+              aliases: {type: array, items: {type: string}, description: Its other IDs}
+              purl: {type: string, nullable: true, description: The package URL}
+              paths: {type: array, items: {type: string}, description: 'Up to 1,000 places of the package'}
+              more_paths: {type: integer, description: 'The number of the others, if there are any'}
+              title: {type: string, description: 'With advisories. Like score and url, only if it differs from that of its ID there'}
+              score: {type: number}
+              url: {type: string}
               platforms: {type: array, items: {type: string}, description: Those of an index in which it was found}
               exception: {$ref: '#/components/schemas/FindingException'}
-        advisories: {allOf: [{$ref: '#/components/schemas/Advisories'}], description: Only on request. Those of the registry's scanners}
+        advisories: {allOf: [{$ref: '#/components/schemas/Advisories'}], description: Only on request. Those of this page of the list}
+        last: {type: string, nullable: true, description: Pass this value to get the next page of the list. Null on the last page}
     Advisories:
       type: object
-      description: What reports say about up to 5,000 vulnerabilities, by id. Each field is present only if the report has it
+      description: What reports say about vulnerabilities, by id. Each field is present only if the report has it
       additionalProperties:
         type: object
         properties:
@@ -7745,7 +7842,7 @@ components:
               license: {type: string}
               purl: {type: string}
               digest: {type: string}
-        advisories: {allOf: [{$ref: '#/components/schemas/Advisories'}], description: Only of a scan report}
+        advisories: {allOf: [{$ref: '#/components/schemas/Advisories'}], description: Only of a verified scan report}
         total: {type: integer}
         found: {type: integer, description: The items that match q}
         is_cut: {type: boolean, description: It has more items than total}
@@ -7847,7 +7944,10 @@ components:
         version: {type: string, nullable: true}
         severity: {type: string, nullable: true, description: Null only with installed}
         is_fixable: {type: boolean}
-        is_cut: {type: boolean, description: "With installed: the list of packages was truncated, so the image may have it"}
+        aliases: {type: array, items: {type: string}, description: Its other IDs}
+        purl: {type: string, nullable: true, description: The package URL}
+        paths: {type: array, items: {type: string}, description: 'Up to 1,000 places of the package'}
+        more_paths: {type: integer, description: 'The number of the others, if there are any'}
         fixed_in: {type: string, nullable: true, description: 'The version of the package with the fix, if it is known'}
         exception: {$ref: '#/components/schemas/FindingException'}
         repository: {type: string}
@@ -7885,6 +7985,7 @@ components:
             type: object
             required: [name, digest, since, by, promotion]
             properties:
+              since: {type: string, format: date-time, nullable: true, description: 'With rollback, null if the tag has never pointed to this image'}
               version: {type: string, nullable: true, description: 'With versions or rollback: the version of the image, or null if it is unknown'}
               current:
                 type: object
@@ -7906,6 +8007,10 @@ components:
       properties:
         state: {type: string, enum: [pending, success, failure, error]}
         pipelines: {description: 'The names of the pipelines in which it was reported, or null if it was reported for the digest alone'}
+    PlatformStatuses:
+      type: array
+      description: For an index that the caller may pull, up to 1,000 reports about its images
+      items: {allOf: [{$ref: '#/components/schemas/Status'}, {type: object, required: [image, platform]}]}
     Hold:
       type: object
       required: [id, kind, reason, by, since, until]

@@ -104,7 +104,8 @@ UNIT_VARIATIONS = """
     raft_power raft_surviving_state store_blob_scan store_record_size store_renames store_repository_properties
     store_snapshot store_virtuals""".split()
 VARIATIONS = named("""
-    test_account_names test_advice test_answers test_backup_repair test_bad_input test_cli_access test_cli_cluster
+    test_account_names test_advice test_answers test_attached_reports
+    test_backup_repair test_bad_input test_cli_access test_cli_cluster
     test_cli_company test_cli_failover test_cli_files test_cli_images test_cli_lists test_cli_login
     test_cli_conventions test_cli_output test_cli_pipelines test_cli_releases test_cli_rules test_cli_spellings
     test_command_line test_directory_settings test_distribution_errors test_distribution_uploads test_documents
@@ -214,13 +215,15 @@ LONG_PARTS = {
     "playbook": Part("the Ansible playbook, on machines with systemd", "--long", [
         Build("release"), *TOOLS, Pytest(PLAYBOOK, LONG, workers=1)]),
     "alone": Part("the tests with tight time limits", "--long", [*PROGRAMS, Pytest(END_TO_END, ALONE, workers=1)]),
-    "simulator": Part("all seeds of the simulator, also with a sanitized libraft, and the seeded bugs", "--clang", [
+    "simulator": Part("all seeds of the simulator and of random teams, and the seeded bugs", "--clang", [
         Build("release"), Ctest("release", "^sim/"),
         Check("the source of libraft", "scripts/unpack-libraft --source"),
         Build("clang", ["sim_world_checked"]),
         Together([Check(f"the simulator with libraft's assertions and sanitizers: {seeds}",
                         f"build/clang/tests/sim_world_checked {seeds}")
                   for seeds in ("--pinned", "--seeds 1 250", "--seeds 251 250")]),
+        Check("random teams keep the invariants of channels",
+              "scripts/in-memory env CAISSON_TEAMS=2000 build/tests/unit_promotion_channels_random"),
         Check("seeded bugs are caught", f"scripts/in-memory scripts/seeded-bugs --jobs {CORES}")]),
     "sanitized-units": Part("the unit tests with sanitizers", "--clang", [Build("asan"), Ctest("asan", ".")]),
     "fuzz": Part("every fuzz target", "--clang", [

@@ -11,6 +11,7 @@
 #include "cli/report.h"
 #include "cli/table.h"
 #include "node/access/issuers/jwt.h"
+#include "node/access/issuers/preset.h"
 #include "node/core/secret_file.h"
 
 #include <stdio.h>
@@ -166,8 +167,8 @@ static const char create_usage[] =
     "  --person USER            the responsible user, who cannot approve images that\n"
     "                           the jobs pushed\n"
     "  --person-claim K         the claim with the id of the user who started the\n"
-    "                           job, who also cannot approve those images; see\n"
-    "                           `caisson user link`\n"
+    "                           job, who also cannot approve those images; the\n"
+    "                           presets github, gitlab and circleci know it\n"
     "\n"
     "Lets jobs log in with the token from their CI system or cluster, and programs\n"
     "with their client certificate. NAME is their user name in Caisson. If other\n"
@@ -193,12 +194,44 @@ static const struct cli_option create_options[] = {
     {},
 };
 
+/* Do the tokens of the new rule's jobs say who started them? False if that cannot be found out. */
+static bool names_starters(const struct cli_client *client)
+{
+    const struct cli_call call = {.method = "GET", .path = "/api/v1/issuers", .is_quiet = true};
+    const struct issuer_preset *preset = NULL;
+    json_t *reply, *issuer;
+    size_t i;
+
+    if (given.person_claim != NULL) {
+        return true;
+    }
+    if (cli_fetch(client, &call, &reply) != CLI_OK) {
+        return false;
+    }
+    json_array_foreach(json_object_get(reply, "issuers"), i, issuer)
+    {
+        if (bytes_equal_string(json_member_bytes(issuer, "name"), given.issuer)) {
+            preset = issuer_preset(json_member_bytes(issuer, "preset"));
+        }
+    }
+    json_decref(reply);
+    return preset != NULL && preset->starter != NULL;
+}
+
 static int run_create(const struct cli_args *args)
 {
+    int code;
+
     if (given.issuer == NULL || given.claims.n == 0) {
         return cli_fail(CLI_USAGE, "--issuer and --claim are required: they select the jobs");
     }
-    return cli_setting_create(args);
+    code = cli_setting_create(args);
+    if (code == CLI_OK && !args->is_dry_run && names_starters(args->client)) {
+        cli_note("approvers can approve the images of jobs that they started, until you link "
+                 "them: caisson user link USER --issuer %s --id ID",
+                 given.issuer);
+    }
+    return code;
 }
 
 static const char update_usage[] =

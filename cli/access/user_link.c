@@ -5,7 +5,8 @@
 #include "cli/options.h"
 #include "cli/report.h"
 
-/* `caisson user link` and `unlink`: which person of a directory or an issuer a user is. */
+/* Who a user is. `caisson user link` and `unlink` name the person at a directory or an issuer, and
+ * `caisson user reinstate` says that the user succeeds a deleted account. */
 
 #define ONE_USER {1, 1, "specify one user, and --directory or --issuer"}
 
@@ -78,6 +79,22 @@ static int run_unlink(const struct cli_args *args)
                                    CLI_TEXT_OF("%s is no longer linked to %s.", name, source)});
 }
 
+static int run_reinstate(const struct cli_args *args)
+{
+    const char *name = args->items[0];
+    char path[CLI_URL_MAX];
+
+    if (cli_account_check(args) != CLI_OK) {
+        return CLI_USAGE;
+    }
+    cli_path(path, "/api/v1/users/%s/reinstate", CLI_ENCODED(name));
+    return cli_change(
+        args, &(struct cli_change){
+                  {"POST", path},
+                  name,
+                  CLI_TEXT_OF("%s now counts in every pipeline that lists the name.", name)});
+}
+
 const struct cli_command cli_user_link_commands[] = {
     {"user link", "link a user to a directory or issuer identity",
      "Usage: caisson user link NAME [OPTIONS]\n"
@@ -105,5 +122,16 @@ const struct cli_command cli_user_link_commands[] = {
      "Example:\n"
      "  caisson user unlink alice --directory corp\n",
      CLI_ACTION(run_unlink, ONE_USER, unlink_options, .changes = true)},
+    {"user reinstate", "give an account the places of a deleted one in pipelines",
+     "Usage: caisson user reinstate NAME\n"
+     "\n"
+     "A new user, robot or trust rule with the name of a deleted one cannot approve,\n"
+     "override, vote or pass checks in the pipelines that listed the deleted account.\n"
+     "This command lets it do so. The checks that it has already reported then count.\n"
+     "The approvals and checks of the deleted account stay void.\n"
+     "\n"
+     "Example:\n"
+     "  caisson user reinstate alice\n",
+     CLI_ACTION(run_reinstate, {1, 1, "specify one account"}, .changes = true)},
     {},
 };

@@ -134,10 +134,9 @@ static void note_kept(const json_t *plan)
     }
 }
 
-static int make_plan(struct applying *applying)
+/* code: the result of reading the files. */
+static int plan_files(struct applying *applying, int code)
 {
-    int code = config_files_read(applying->choice, &applying->files);
-
     applying->warnings = json_array();
     if (code == CLI_OK) {
         code = config_check_files(&applying->files);
@@ -148,6 +147,11 @@ static int make_plan(struct applying *applying)
         note_kept(cli_wants_data() ? NULL : applying->plan); /* The data has them. */
     }
     return code;
+}
+
+static int make_plan(struct applying *applying)
+{
+    return plan_files(applying, config_files_read(applying->choice, &applying->files));
 }
 
 int config_diff(const struct cli_args *args, const struct config_choice *choice)
@@ -393,6 +397,23 @@ int config_apply_one(const struct cli_args *args, enum setting_verb verb, const 
     int code = make_plan(&applying);
 
     code = code != CLI_OK ? code : check_one(&applying, verb, noun, name);
+    code = code != CLI_OK ? code : make_changes(&applying);
+    applying_release(&applying);
+    return code;
+}
+
+int config_create(const struct cli_args *args, const char *noun, json_t *object_taken)
+{
+    const struct form_kind *kind = form_kind_find(noun);
+    const char *name = cli_text(object_taken, form_api_name(kind->fields));
+    const struct config_choice choice = {.paths = {{"the command"}, 1}};
+    struct applying applying = {args, &choice};
+    int code;
+
+    applying.files.settings = json_pack("{s:[o]}", kind->list, object_taken);
+    applying.files.places = json_pack("{s:{s:s}}", kind->list, name, choice.paths.items[0]);
+    code = plan_files(&applying, CLI_OK);
+    code = code != CLI_OK ? code : check_one(&applying, SETTING_CREATE, noun, name);
     code = code != CLI_OK ? code : make_changes(&applying);
     applying_release(&applying);
     return code;

@@ -4,6 +4,8 @@
 #include "base/error.h"
 #include "cli/config/setting.h"
 
+#include <jansson.h>
+
 /* Changes the cluster's settings to those of files:
  *
  *   read --> plan --> (try it, and ask) --> one entry of the log, if the plan is still current
@@ -22,5 +24,8 @@ struct config_choice;
  * not. */
 [[nodiscard]] int config_apply_one(const struct cli_args *args, enum setting_verb verb,
                                    const char *noun, const char *name, const char *path);
+/* The same for `NOUN create` without a file. object_taken: the setting, as the API has it. */
+[[nodiscard]] int config_create(const struct cli_args *args, const char *noun,
+                                json_t *object_taken);
 
 #endif

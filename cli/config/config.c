@@ -56,13 +56,10 @@ static const char *const apply_usage =
     "    ---\n"
     "    kind: pipeline\n"
     "    name: shop\n"
-    "    forward_only: true\n"
     "    stages:\n"
-    "    - {name: dev, repositories: \"dev/shop/*\", write: open}\n"
+    "    - {name: dev, repositories: \"dev/shop/*\"}\n"
     "    - name: prod\n"
     "      repositories: \"prod/shop/*\"\n"
-    "      write: promotion-only\n"
-    "      from: dev\n"
     "      gates:\n"
     "      - {id: soak, type: soak, min: 24h}\n"
     "      - {id: 4eyes, type: approvals, rules: [{users: [\"group:web\"], min: 1}]}\n"
@@ -236,20 +233,17 @@ static const char *const lint_usage =
 
 static const struct cli_option lint_options[] = {FILE_OPTIONS, {}};
 
-static void print_lint(const struct config_files *files, json_t *warnings)
+static void print_lint(json_t *warnings)
 {
     size_t n = json_array_size(warnings);
-    json_t *notes = config_lint_notes(files);
-    json_t *result = json_pack("{s:b, s:O, s:o}", "valid", 1, "warnings", warnings, "notes", notes);
+    /* There are no notes, but scripts may read the member. */
+    json_t *result = json_pack("{s:b, s:O, s:[]}", "valid", 1, "warnings", warnings, "notes");
 
     if (cli_wants_data()) {
         cli_print_data(result);
     } else if (!cli_is_quiet()) {
         for (size_t i = 0; i < n; i++) {
             cli_line("%s", json_string_value(json_array_get(warnings, i)));
-        }
-        for (size_t i = 0; i < json_array_size(notes); i++) {
-            cli_line("%s", json_string_value(json_array_get(notes, i)));
         }
         cli_line("The files are valid: %zu warning%s.", n, cli_plural((int64_t)n));
     }
@@ -266,7 +260,7 @@ static int run_lint(const struct cli_args *args)
     code = code != CLI_OK ? code : config_files_read(&given.choice, &files);
     code = code != CLI_OK ? code : config_lint(&files, warnings);
     if (code == CLI_OK) {
-        print_lint(&files, warnings);
+        print_lint(warnings);
     }
     config_files_release(&files);
     json_decref(warnings);

@@ -18,39 +18,6 @@
 
 #define WARN(warnings, ...) json_array_append_new(warnings, json_sprintf(__VA_ARGS__))
 
-/* --- pipelines -------------------------------------------------------------------------------- */
-
-bool config_lacks_forward_only(const json_t *document)
-{
-    const json_t *stages = json_object_get(document, "stages");
-    bool has_promotions = false;
-
-    for (size_t i = 0; i < json_array_size(stages); i++) {
-        has_promotions |= json_object_get(json_array_get(stages, i), "from") != NULL;
-    }
-    return has_promotions && json_object_get(document, "forwardOnly") == NULL;
-}
-
-json_t *config_lint_notes(const struct config_files *files)
-{
-    const json_t *list = json_object_get(files->settings, form_kind_find("pipeline")->list);
-    json_t *notes = json_array();
-
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *document = json_array_get(list, i);
-
-        if (config_lacks_forward_only(document)) {
-            WARN(notes,
-                 "note: pipeline %s, " CONFIG_BACKWARD_RISK
-                 "; set forward_only: true, or forward_only: false if this is intended",
-                 cli_text(document, "pipeline"));
-        }
-    }
-    return notes;
-}
-
-/* --- all files -------------------------------------------------------------------------------- */
-
 static enum error check_pipeline(const json_t *document, struct reason *why)
 {
     return lint_pipeline(document, NULL, why);
@@ -134,6 +101,30 @@ static int lint_kind(const struct config_files *files, const struct form_kind *k
     return code;
 }
 
+/* `caisson apply` leaves these checks to the cluster, which accepts what is already in force. */
+static int check_as_new(const struct config_files *files)
+{
+    const struct form_kind *kind = form_kind_find("pipeline");
+    field_spelling previous = field_spelling_use(form_pipeline_spelling);
+    const json_t *pipeline;
+    int code = CLI_OK;
+    size_t i;
+
+    json_array_foreach(json_object_get(files->settings, kind->list), i, pipeline)
+    {
+        const char *name = cli_text(pipeline, form_api_name(kind->fields));
+        struct reason why;
+
+        if (lint_new_pipeline(pipeline, &why) != OK) {
+            code = cli_fail(CLI_USAGE, "%s: %s %s: %s",
+                            cli_text(json_object_get(files->places, kind->list), name), kind->noun,
+                            name, why.text);
+        }
+    }
+    field_spelling_use(previous);
+    return code;
+}
+
 int config_lint(const struct config_files *files, json_t *warnings)
 {
     int code = CLI_OK;
@@ -143,5 +134,6 @@ int config_lint(const struct config_files *files, json_t *warnings)
 
         code = code != CLI_OK ? code : own;
     }
-    return code != CLI_OK ? code : config_check_files(files);
+    code = code != CLI_OK ? code : config_check_files(files);
+    return code != CLI_OK ? code : check_as_new(files);
 }

@@ -15,12 +15,4 @@ struct config_files;
  * warnings. `caisson apply` leaves both to the server, which knows what is stored already. */
 [[nodiscard]] int config_lint(const struct config_files *files, json_t *warnings);
 
-#define CONFIG_BACKWARD_RISK "a job that runs again can undo a release or a rollback"
-
-/* Does a pipeline, as the API has it, promote images without deciding for or against that setting?
- * This is the default, so it is worth a note but no warning. */
-bool config_lacks_forward_only(const json_t *document);
-/* The notes about valid files, as a list of sentences that the caller owns. */
-json_t *config_lint_notes(const struct config_files *files);
-
 #endif

@@ -18,6 +18,7 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "promotion/record/findings.h"
 #include "promotion/retention/deletion.h"
 #include "store/catalog/name.h"
 
@@ -455,13 +456,20 @@ static void print_keeper(const json_t *row)
 
 static void print_scan_keepers(const json_t *body)
 {
+    constexpr unsigned n_days = FINDING_KEPT_MS / (24 * 3600 * 1000);
     const json_t *row;
     size_t i;
 
     json_array_foreach(json_object_get(body, "scans"), i, row)
     {
-        cli_line("  the result of %s for %s@%s", cli_text(row, "scanner"),
-                 cli_text(row, "repository"), cli_text(row, "digest"));
+        if (json_is_string(json_object_get(row, "scanner"))) {
+            cli_line("  the result of %s for %s@%s", cli_text(row, "scanner"),
+                     cli_text(row, "repository"), cli_text(row, "digest"));
+        } else {
+            cli_line("  a report that was attached to %s, until %u days after its last "
+                     "verification, even if the image is deleted",
+                     cli_text(row, "digest"), n_days);
+        }
     }
     json_array_foreach(json_object_get(body, "receipts"), i, row)
     {

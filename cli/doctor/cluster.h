@@ -38,8 +38,6 @@ void robots_find(const json_t *answer, struct findings *out);
 void failures_find(const json_t *answer, const json_t *directories, struct findings *out);
 /* For GET /api/v1/overlaps. */
 void overlaps_find(const json_t *answer, struct findings *out);
-/* For GET /api/v1/pipelines, of a cluster that has the setting forward_only. */
-void backward_pipelines_find(const json_t *answer, struct findings *out);
 /* For GET /api/v1/access/shortfalls. */
 void shortfalls_report(const json_t *answer, struct findings *out);
 

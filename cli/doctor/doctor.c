@@ -28,6 +28,7 @@
 #include "cli/doctor/services.h"
 #include "cli/doctor/trusted_roots.h"
 #include "cli/doctor/webhooks.h"
+#include "cli/doctor/withdrawn.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/own_node.h"
@@ -241,8 +242,8 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
         {"/api/v1/holds", rollback_holds_find, .is_filtered = true},
         {"/api/v1/quotas?used=95", quotas_find, .is_filtered = true},
         {"/api/v1/overlaps", overlaps_find},
+        {"/api/v1/withdrawn-tags", withdrawn_tags_find},
         {"/api/v1/access/shortfalls", shortfalls_report},
-        {"/api/v1/pipelines", backward_pipelines_find},
         {"/api/v1/pipelines", trusted_roots_find, .is_filtered = true},
         {"/api/v1/promotions?state=open&order=newest&n=100", trusted_root_refusals_find},
         {"/api/v1/unmatched-patterns", patterns_find},

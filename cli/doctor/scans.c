@@ -100,6 +100,19 @@ static void find_blocked(const json_t *scanner, struct findings *out)
     }
 }
 
+static void find_upgrading(const json_t *scanner, struct findings *out)
+{
+    int64_t n = json_member_int(scanner, "upgrading", 0);
+
+    if (n > 0) {
+        findings_add(out, FINDING_SOON, "scanner",
+                     "%s must match %" PRId64
+                     " image%s again after the upgrade; gates wait for that",
+                     cli_text(scanner, "name"), n, cli_plural(n));
+        findings_fix(out, "Keep its workers running: caisson scan list shows the progress.");
+    }
+}
+
 void scans_find(const json_t *answer, struct findings *out)
 {
     const json_t *scanner;
@@ -109,5 +122,6 @@ void scans_find(const json_t *answer, struct findings *out)
     {
         find_one(answer, scanner, out);
         find_blocked(scanner, out);
+        find_upgrading(scanner, out);
     }
 }

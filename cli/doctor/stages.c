@@ -1,8 +1,8 @@
 #include "cli/doctor/cluster.h"
 
 #include "cli/answers.h"
-#include "cli/config/lint.h"
 #include "cli/doctor/findings.h"
+#include "cli/doctor/reserved_names.h"
 
 #include <string.h>
 
@@ -27,29 +27,7 @@ void overlaps_find(const json_t *answer, struct findings *out)
         findings_fix(out, "Assign other repositories to the stage, or run: %s",
                      cli_text_or(overlap, "remedy", "?"));
     }
-}
-
-void backward_pipelines_find(const json_t *answer, struct findings *out)
-{
-    json_t *names = json_array(), *pipeline;
-    char text[FINDING_TEXT_MAX / 2];
-    size_t i;
-
-    json_array_foreach(json_object_get(answer, "pipelines"), i, pipeline)
-    {
-        if (config_lacks_forward_only(json_object_get(pipeline, "document"))) {
-            json_array_append(names, json_object_get(pipeline, "name"));
-        }
-    }
-    if (json_array_size(names) > 0) {
-        cli_join(names, ", ", text, sizeof text);
-        findings_add(out, FINDING_GOOD, "releases",
-                     "without forward_only, " CONFIG_BACKWARD_RISK " in these pipelines: %s", text);
-        findings_fix(out, "Set forward_only: true in each pipeline's file, or forward_only: false "
-                          "if this is intended. Then run caisson apply.");
-        findings_mark_note(out);
-    }
-    json_decref(names);
+    reserved_names_find(answer, out);
 }
 
 static void outdated_report(const json_t *list, struct findings *out)

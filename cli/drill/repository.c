@@ -55,7 +55,7 @@ static enum error check_pipeline(const json_t *pipeline, const char *repository,
         const json_t *stage = json_array_get(stages, i);
         struct bytes name = json_member_bytes(pipeline, "name"),
                      to = json_member_bytes(stage, "name");
-        const char *from = stage_document_from(stage);
+        const char *from = stage_document_from(stages, i);
 
         if (json_object_get(stage, "auto") != NULL && may_take_canary(stage) && from != NULL &&
             stage_has(stages, bytes_of_string(from), repository)) {

@@ -37,7 +37,7 @@ const struct cli_word cli_nouns[] = {
     {"Releases", "stage", "one step of a pipeline, such as test or prod", true},
     {"Releases", "promotion", "a request to move images to a stage", true},
     {"Releases", "check", "a test result for an image, which gates can require"},
-    {"Releases", "hold", "a freeze or a quarantine, which stops promotions"},
+    {"Releases", "hold", "a freeze of promotions, or a quarantine of an image"},
     {"Releases", "exception", "a vulnerability that is accepted for a limited time"},
     {"Releases", "candidate", "images that are moving through a pipeline"},
     {"Registries", "remote", "a pull-through cache of another registry", true},

@@ -50,7 +50,7 @@ static const struct gate_help {
     {"status", "A check, such as a CI test, was reported as successful.", "tests",
      " contexts: [{name: e2e, reporter: ci}]"},
     {"test-result", "A signed attestation states that the tests passed.", "tested",
-     " allow_warnings: false"},
+     " signers: [ci]"},
     {"version", "The tag is a later version than those in the target repository.", "later",
      " scheme: semver"},
     {"vsa", "A signed SLSA verification summary states that the image passed.", "verified",

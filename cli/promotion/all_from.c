@@ -29,7 +29,7 @@ static json_t *stages_after(const json_t *pipeline, const char *from)
 
     json_array_foreach(json_object_get(pipeline, "stages"), i, stage)
     {
-        const char *name = stage_document_from(stage);
+        const char *name = stage_document_from(json_object_get(pipeline, "stages"), i);
 
         if (name != NULL && strcmp(name, from) == 0) {
             json_array_append(names, json_object_get(stage, "name"));
@@ -179,7 +179,7 @@ static void add_releases(json_t *items, const json_t *row, const struct cli_list
         }
         if (detail != NULL || is_left_out) {
             cli_note("%s:%s is not included, because %s", source, cli_text(release, "tag"),
-                     detail != NULL ? detail : "the leading release cannot be included");
+                     detail != NULL ? detail : "the head cannot be included");
             continue;
         }
         if (!is_leader) {
@@ -194,8 +194,8 @@ static void add_releases(json_t *items, const json_t *row, const struct cli_list
     if (json_object_get(row, "releases") == NULL) {
         json_array_foreach(json_object_get(row, "other_versions"), k, tag)
         {
-            cli_note("%s:" BYTES_FMT " is not included, because it is not the leading release",
-                     source, BYTES_ARG(json_bytes(tag)));
+            cli_note("%s:" BYTES_FMT " is not included, because it is not the head", source,
+                     BYTES_ARG(json_bytes(tag)));
         }
     }
 }

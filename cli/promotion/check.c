@@ -1,3 +1,5 @@
+#include "base/json.h"
+#include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -11,19 +13,38 @@ static struct {
     const char *context, *state, *url, *reason, *lifetime;
 } given;
 
+/* An index need not state the platforms of its images. */
+static void platform_cell(struct cli_table *table, const json_t *check)
+{
+    if (json_member_string(check, "platform") != NULL) {
+        cli_table_cell(table, "%s", cli_text(check, "platform"));
+    } else {
+        cli_table_cell(table, "%.19s", cli_text_or(check, "image", "index"));
+    }
+}
+
 static void print_list(const json_t *body)
 {
-    static const struct cli_column columns[] = {
+    const json_t *of_platforms = json_object_get(body, "platform_statuses");
+    const struct cli_column columns[] = {
         {"CONTEXT", "context"},
         {"STATE", "state"},
         {"REPORTER", "reporter"},
         {"TIME", "time", cli_cell_time, .is_minor = true},
         {"URL", "url", .is_minor = true},
         {"REASON", "description"},
+        {json_array_size(of_platforms) > 0 ? "PLATFORM" : NULL, NULL, platform_cell},
         {},
     };
+    json_t *checks = json_copy(json_object_get(body, "statuses"));
 
-    cli_table_list(columns, json_object_get(body, "statuses"));
+    json_array_extend(checks, json_object_get(body, "platform_statuses"));
+    cli_table_list(columns, checks);
+    json_decref(checks);
+    if (json_is_true(json_object_get(body, "is_platform_statuses_cut"))) {
+        cli_note("checks of its other images may be omitted: run caisson check list with the "
+                 "digest of one of them");
+    }
 }
 
 /* "" for a bare digest, even if only one repository has it. */

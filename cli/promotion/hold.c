@@ -24,7 +24,8 @@
 
 static struct {
     const char *stage, *pipeline, *repositories, *reason, *until, *duration;
-    bool all, blocks_pull;
+    bool all;
+    bool states_default; /* --block-pull, which changes nothing. */
 } given;
 
 static bool has(const json_t *hold, const char *key, const char *value)
@@ -223,16 +224,17 @@ static int run_freeze(const struct cli_args *args)
     return code != CLI_OK ? code : freeze(args, args->items[0], pipeline);
 }
 
+/* It states the mode, because a cluster below LEVEL_12 has another default. */
 static int run_quarantine(const struct cli_args *args)
 {
     struct cli_image image;
     int code = cli_image_read(args->client, args->items[0], &image);
 
-    return code != CLI_OK ? code
-                          : create(args, "/api/v1/quarantines",
-                                   json_pack("{s:s, s:s*, s:s}", "digest", image.digest,
-                                             "repositories", given.repositories, "mode",
-                                             given.blocks_pull ? "block-pull" : "block-promotion"));
+    return code != CLI_OK
+               ? code
+               : create(args, "/api/v1/quarantines",
+                        json_pack("{s:s, s:s*, s:s}", "digest", image.digest, "repositories",
+                                  given.repositories, "mode", "block-pull"));
 }
 
 /* --- delete, unfreeze, unquarantine ----------------------------------------------------------- */
@@ -802,7 +804,7 @@ static const struct cli_option create_options[] = {
 };
 static const struct cli_option freeze_options[] = {PIPELINE_OPTION, END_OPTIONS, {}};
 static const struct cli_option quarantine_options[] = {
-    CLI_OPTION("--block-pull", given.blocks_pull),
+    CLI_OPTION("--block-pull", given.states_default),
     CLI_OPTION("--repositories", given.repositories),
     END_OPTIONS,
     {}};
@@ -846,11 +848,14 @@ const struct cli_command cli_hold_commands[] = {
      "\n"
      "Example:\n  caisson stage unfreeze prod\n",
      CLI_ACTION(run_unfreeze, ONE_STAGE, unfreeze_options, .changes = true)},
-    {"image quarantine", "block an image from promotions, or also from pulls",
+    {"image quarantine", "block an image from pulls and promotions",
      "Usage: caisson image quarantine IMAGE --reason TEXT [OPTIONS]\n"
      "\n"
-     "  --block-pull         also block pulls\n"
-     "  --repositories GLOB  block the image only in these repositories\n" END_HELP "\n"
+     "  --repositories GLOB  block the image only in these repositories\n"
+     "  --block-pull         block pulls, which is the default\n" END_HELP "\n"
+     "The image can no longer be pulled, exported or promoted, and its receipts are\n"
+     "withdrawn. Running pods are not stopped, but new ones cannot pull it.\n"
+     "\n"
      "By default, the quarantine applies to the digest in all repositories that you\n"
      "administer. IMAGE can also be the full digest of a config or a layer, which\n"
      "blocks every image that contains it.\n"

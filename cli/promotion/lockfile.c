@@ -15,7 +15,7 @@
 
 static struct {
     const char *pipeline, *format, *tag, *registry, *revision, *at;
-    bool is_strict, wants_leader;
+    bool is_partial, states_default;
 } given;
 
 struct lock_request {
@@ -50,19 +50,16 @@ static int read_request(const struct cli_args *args, struct lock_request *reques
     if (given.revision != NULL && given.at != NULL) {
         return cli_fail(CLI_USAGE, "specify either --revision or --at, not both");
     }
-    if (given.wants_leader && given.tag != NULL) {
-        return cli_fail(CLI_USAGE, "specify either --tag or --leading, not both");
-    }
     code = cli_instant_query(given.revision, given.at, request->instant);
     return code != CLI_OK
                ? code
                : cli_pipeline_find(args->client, given.pipeline, request->stage, request->pipeline);
 }
 
-/* Get the list of images, one for each repository that has the tag (NULL: any tag), as of this log
- * index (0: the latest). After CLI_OK the caller releases the reply. */
-static int get_lock(const struct lock_request *request, const char *tag, const char *format,
-                    int64_t index, struct cli_reply *reply)
+/* Get the lockfile as of this log index (0: the latest). After CLI_OK the caller releases the
+ * reply. */
+static int get_lock(const struct lock_request *request, const char *format, int64_t index,
+                    struct cli_reply *reply)
 {
     char path[1536], number[24];
     struct cli_call call = {.method = "GET", .path = path};
@@ -79,82 +76,13 @@ static int get_lock(const struct lock_request *request, const char *tag, const c
     if (given.format != NULL && strcmp(given.format, "helm") == 0) {
         add_query(path, sizeof path, "charts", "false");
     }
-    add_query(path, sizeof path, "tag", tag);
-    add_query(path, sizeof path, "leading", given.wants_leader ? "true" : NULL);
+    add_query(path, sizeof path, "tag", given.tag);
+    /* A node of version 0.11 otherwise pins the release that entered last. */
+    add_query(path, sizeof path, "leading", given.tag == NULL ? "true" : NULL);
+    add_query(path, sizeof path, "partial", given.is_partial ? "true" : NULL);
     add_query(path, sizeof path, "registry", given.registry);
     add_query(path, sizeof path, "index", index > 0 && !is_earlier ? number : NULL);
     return cli_send(request->client, &call, reply);
-}
-
-/* List on stderr the repositories that are in `all` but not in `tagged`. Returns their number. */
-static size_t warn_of_missing(const json_t *all, const json_t *tagged)
-{
-    json_t *names = json_object();
-    const json_t *image;
-    size_t n = 0, i;
-
-    json_array_foreach((json_t *)(uintptr_t)tagged, i, image)
-    {
-        json_object_set_new(names, cli_text(image, "repository"), json_true());
-    }
-    json_array_foreach((json_t *)(uintptr_t)all, i, image)
-    {
-        const char *repository = cli_text(image, "repository");
-
-        if (json_object_get(names, repository) == NULL) {
-            n++;
-            fprintf(stderr, "caisson: %s has no tag %s and is omitted\n", repository, given.tag);
-        }
-    }
-    json_decref(names);
-    return n;
-}
-
-/* An image that is missing from the list would be deployed without a pinned digest. So warn of each
- * repository without the tag, and fail with --strict. Stages have many tags, so the request is for
- * one image of each repository. */
-static int check_lock(const struct lock_request *request, const json_t *lock)
-{
-    const json_t *images = json_object_get(lock, "images");
-    size_t n = json_array_size(images), n_missing = 0;
-    struct cli_reply all;
-
-    if (given.tag != NULL) {
-        int code = get_lock(request, NULL, "json", json_member_int(lock, "raft_index", 0), &all);
-
-        if (code != CLI_OK) {
-            return code;
-        }
-        n = json_array_size(json_object_get(all.body, "images"));
-        n_missing = warn_of_missing(json_object_get(all.body, "images"), images);
-        cli_reply_release(&all);
-    }
-    if (n == 0 && (given.tag != NULL || given.is_strict)) {
-        fprintf(stderr, "caisson: there is no image in stage %s\n", request->stage);
-    }
-    return given.is_strict && (n == 0 || n_missing > 0) ? CLI_FAILED : CLI_OK;
-}
-
-static void print_warnings(const json_t *lock)
-{
-    const json_t *warning;
-    size_t i;
-
-    json_array_foreach(json_object_get(lock, "warnings"), i, warning)
-    {
-        cli_note("warning: %s%s", cli_text(warning, "message"),
-                 strcmp(cli_text(warning, "code"), "NOT_LEADING") == 0
-                     ? ": add --leading to pin the leader"
-                     : "");
-    }
-}
-
-static int refuse_old_node(const struct lock_request *request)
-{
-    return cli_fail(CLI_FAILED,
-                    "%s runs an older version that ignores --leading: use an upgraded node, or "
-                    "select the images with --tag",
-                    request->client->server);
 }
 
 /* Print the text at the log index of the JSON document, so that it is the state that was checked.
@@ -162,8 +90,7 @@ static int refuse_old_node(const struct lock_request *request)
 static int print_text(const struct lock_request *request, const json_t *lock)
 {
     struct cli_reply reply;
-    int code =
-        get_lock(request, given.tag, given.format, json_member_int(lock, "raft_index", 0), &reply);
+    int code = get_lock(request, given.format, json_member_int(lock, "raft_index", 0), &reply);
 
     if (code != CLI_OK) {
         return code;
@@ -188,28 +115,36 @@ static void print_lock(const struct cli_reply *reply)
     }
 }
 
-/* Only the JSON document has the warnings, so it is requested for every format. */
+/* Only the JSON document shows whether there is an image, so it is requested for every format. */
 static int run_lock(const struct cli_args *args)
 {
     struct lock_request request = {.client = args->client, .stage = args->items[0]};
     struct cli_reply reply;
     int code = read_request(args, &request);
+    const json_t *warning;
+    size_t i;
 
-    code = code != CLI_OK ? code : get_lock(&request, given.tag, "json", 0, &reply);
+    code = code != CLI_OK ? code : get_lock(&request, "json", 0, &reply);
     if (code != CLI_OK) {
-        return code;
+        return code == CLI_CONFLICT ? CLI_FAILED : code; /* No retry helps. */
     }
-    code = given.wants_leader && !json_is_true(json_object_get(reply.body, "leading"))
-               ? refuse_old_node(&request)
-               : check_lock(&request, reply.body);
-    if (code == CLI_OK && given.format != NULL && strcmp(given.format, "json") != 0) {
+    json_array_foreach(json_object_get(reply.body, "warnings"), i, warning)
+    {
+        cli_note("left out: %s", cli_text(warning, "message"));
+    }
+    if (json_array_size(json_object_get(reply.body, "images")) == 0) {
+        code = cli_fail(CLI_FAILED,
+                        "stage %s has no image that you may pull: see caisson stage show %s",
+                        request.stage, request.stage);
+    } else if (!given.is_partial && !json_is_true(json_object_get(reply.body, "is_complete"))) {
+        code = cli_fail(CLI_FAILED,
+                        "%s runs an older version, which does not check that the lockfile is "
+                        "complete: use an upgraded node, or add --partial",
+                        request.client->server);
+    } else if (given.format != NULL && strcmp(given.format, "json") != 0) {
         code = print_text(&request, reply.body);
-    } else if (code == CLI_OK) {
+    } else {
         print_lock(&reply);
-    }
-    if (code == CLI_OK) {
-        fflush(stdout);
-        print_warnings(reply.body);
     }
     cli_reply_release(&reply);
     return code;
@@ -222,8 +157,9 @@ static const struct cli_option options[] = {
     CLI_OPTION("--registry", given.registry),
     CLI_OPTION("--revision", given.revision),
     CLI_DURATION_OPTION("--at", given.at),
-    CLI_OPTION("--strict", given.is_strict),
-    CLI_OPTION("--leading", given.wants_leader),
+    CLI_OPTION("--partial", given.is_partial),
+    CLI_OPTION("--strict", given.states_default),
+    CLI_OPTION("--leading", given.states_default),
     {},
 };
 
@@ -232,22 +168,23 @@ const struct cli_command cli_lockfile_commands[] = {
      "Usage: caisson stage lockfile STAGE [OPTIONS]\n"
      "\n"
      "  --format FORMAT   json (the default), env, kustomize or helm\n"
-     "  --tag TAG         select the image with this tag\n"
-     "  --leading         select the leading release, normally the highest version\n"
-     "  --strict          print nothing and fail if a repository lacks the tag, or\n"
-     "                    there is no image\n"
+     "  --tag TAG         pin this channel or tag (default: the main channel)\n"
+     "  --partial         leave out the services that cannot be pinned\n"
+     "  --leading         pin the main channel, which is the default\n"
+     "  --strict          fail if a service cannot be pinned, which is the default\n"
      "  --registry HOST   the registry to pull the images from (default: the server)\n"
      "  --revision N      print the images at this revision\n"
      "  --at TIME         print the images at this time, or a duration ago, such as 2h\n"
      "  --pipeline NAME   required if several pipelines have this stage\n"
      "\n"
-     "Prints one image for each repository, all from one revision. By default, this is\n"
-     "the current release that entered last. The command warns if --leading would\n"
-     "select another release, as after a backport. The helm format omits charts.\n"
+     "Prints the head of one channel for each repository, all from one revision. The\n"
+     "command prints nothing and fails if the stage is empty, or if a repository lacks\n"
+     "the tag or has only a withdrawn or quarantined image there. The helm format\n"
+     "omits charts.\n"
      "\n"
      "Examples:\n"
-     "  caisson stage lockfile prod --tag stable --strict --format kustomize\n"
-     "  caisson stage lockfile prod --leading --format env > images.env\n",
+     "  caisson stage lockfile prod --format kustomize\n"
+     "  caisson stage lockfile prod --tag canary --partial --format env > images.env\n",
      CLI_ACTION(run_lock, ONE_STAGE, options)},
     {},
 };

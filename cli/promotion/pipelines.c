@@ -1,3 +1,4 @@
+#include "base/bytes.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
@@ -12,6 +13,7 @@
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "store/catalog/name.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -144,27 +146,29 @@ static int run_show(const struct cli_args *args)
 /* --- create, update --------------------------------------------------------------------------- */
 
 static const char create_usage[] =
-    "Usage: caisson pipeline create [NAME] -f FILE\n"
+    "Usage: caisson pipeline create NAME\n"
+    "       caisson pipeline create [NAME] -f FILE\n"
     "\n"
     "  -f, --file FILE  a YAML or JSON file ('-' for standard input)\n"
     "\n"
-    "Works like `caisson apply`, but fails if the pipeline exists. A sample file:\n"
+    "Without a file, creates the stages dev, test and prod for dev/NAME/*,\n"
+    "test/NAME/* and prod/NAME/*. Only promotions can change test and prod, but they\n"
+    "have no gates yet. With a file, works like `caisson apply`, but fails if the\n"
+    "pipeline exists. A sample file:\n"
     "\n"
     "    kind: pipeline\n"
     "    name: shop\n"
-    "    forward_only: true\n"
     "    stages:\n"
-    "    - {name: dev, repositories: dev/shop/*, write: open}\n"
+    "    - {name: dev, repositories: dev/shop/*}\n"
     "    - name: prod\n"
     "      repositories: prod/shop/*\n"
-    "      write: promotion-only\n"
-    "      from: dev\n"
     "      gates:\n"
     "      - {id: soak, type: soak, min: 24h}\n"
     "      - {id: 4eyes, type: approvals,\n"
     "         rules: [{users: [\"group:release-managers\"]}]}\n"
     "\n"
-    "Example:\n"
+    "Examples:\n"
+    "  caisson pipeline create shop\n"
     "  caisson pipeline create -f shop.yaml\n";
 
 static const char update_usage[] =
@@ -193,9 +197,30 @@ static int apply_file(const struct cli_args *args, enum setting_verb verb)
                                                  args->n > 0 ? args->items[0] : NULL, given.file);
 }
 
+static int create_ordinary(const struct cli_args *args, const char *name)
+{
+    static const char *const names[] = {"dev", "test", "prod"};
+    json_t *stages;
+
+    if (!repository_name_is_valid(bytes_of_string(name))) {
+        return cli_fail(CLI_USAGE,
+                        "'%s' cannot be part of a repository's name: choose another name, or "
+                        "specify the stages with -f FILE",
+                        name);
+    }
+    stages = json_array();
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        json_array_append_new(stages, json_pack("{s:s, s:o}", "name", names[i], "repos",
+                                                json_sprintf("%s/%s/*", names[i], name)));
+    }
+    return config_create(args, "pipeline",
+                         json_pack("{s:s, s:o}", "pipeline", name, "stages", stages));
+}
+
 static int run_create(const struct cli_args *args)
 {
-    return apply_file(args, SETTING_CREATE);
+    return given.file == NULL && args->n > 0 ? create_ordinary(args, args->items[0])
+                                             : apply_file(args, SETTING_CREATE);
 }
 
 static int run_update(const struct cli_args *args)
@@ -245,7 +270,7 @@ const struct cli_command cli_pipelines_commands[] = {
     {"pipeline history", "list the versions of a pipeline's document",
      "Usage: caisson pipeline history NAME\n\nExample:\n  caisson pipeline history shop\n",
      CLI_ACTION(run_history, ONE_PIPELINE)},
-    {"pipeline create", "create a pipeline from a file", create_usage,
+    {"pipeline create", "create a pipeline", create_usage,
      CLI_ACTION(run_create, ONE_FILE, file_options, .changes = true)},
     {"pipeline update", "replace a pipeline's document", update_usage,
      CLI_ACTION(run_update, ONE_FILE, file_options, .changes = true)},

@@ -367,7 +367,7 @@ static const struct cli_option options[] = {CLI_OPTION("--to", given.to),
     "                         Repeat it or use commas to create linked promotions,\n"              \
     "                         which are approved together and commit separately\n"                 \
     "  --tag TAG              a tag to set in the stage (default: that of IMAGE);\n"               \
-    "                         may be repeated\n"                                                   \
+    "                         may be repeated; a channel keeps IMAGE's version\n"                  \
     "  --reason TEXT          a reason to show to the approvers\n"                                 \
     "  --wait DURATION        how long to wait for the result, such as 90s or 10m\n"               \
     "  --answer Q=TEXT        an answer for the stage's checklist; may be repeated\n"              \
@@ -375,9 +375,8 @@ static const struct cli_option options[] = {CLI_OPTION("--to", given.to),
     "                         with the keys pipeline, reason and images. Each image\n"             \
     "                         is an IMAGE or {repo, tag or digest, tags, channels}\n"              \
     "  --candidate ID         promote a candidate and its tags instead of IMAGE\n"                 \
-    "  --all-from STAGE       promote each service's leading (normally highest)\n"                 \
-    "                         release in STAGE, and variants such as -alpine;\n"                   \
-    "                         --tag adds a tag to each leading release\n"                          \
+    "  --all-from STAGE       promote each service's head in STAGE, and variants\n"                \
+    "                         such as -alpine; --tag adds a tag to each head\n"                    \
     "  --repositories PATTERN with --all-from: only the services that match\n"                     \
     "  --partial              with --all-from: leave out downgrades and other\n"                   \
     "                         services that cannot be included, instead of failing\n"              \

@@ -16,7 +16,6 @@
 #include "cli/table.h"
 #include "cli/terminal.h"
 #include "promotion/record/promotion.h"
-#include "promotion/wording/remedy.h"
 
 #include <stdint.h>
 #include <stdio.h>
@@ -78,16 +77,15 @@ static void print_remedies(const json_t *gate)
 {
     const json_t *steps = json_object_get(gate, "fixes");
     const char *fix = cli_text_or(gate, "advice", cli_text(gate, "fix"));
-    char text[REMEDY_SIZE];
 
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const char *step = json_string_value(json_array_get(steps, i));
 
-        cli_line("-> %s: %s", cli_text(gate, "id"),
-                 step != NULL ? remedy_reword_step(step, text, sizeof text) : "?");
+        cli_line("-> %s: %s", cli_text(gate, "id"), step != NULL ? step : "?");
     }
-    if (json_array_size(steps) == 0 && fix[0] != '\0') {
-        cli_line("-> %s: %s", cli_text(gate, "id"), remedy_respell(fix, text, sizeof text));
+    if (json_object_get(gate, "advice") != NULL ||
+        (json_array_size(steps) == 0 && fix[0] != '\0')) {
+        cli_line("-> %s: %s", cli_text(gate, "id"), fix);
     }
 }
 
@@ -108,19 +106,10 @@ const char *cli_promotion_warning(const json_t *promotion)
     return NULL;
 }
 
-static void detail_cell(struct cli_table *table, const json_t *gate)
-{
-    const char *detail = cli_text(gate, "detail");
-    char text[REMEDY_SIZE];
-
-    cli_table_cell(table, "%s",
-                   is_history(gate) ? detail : remedy_reword_detail(detail, text, sizeof text));
-}
-
 static void print_gates(const json_t *gates)
 {
     static const struct cli_column columns[] = {
-        {"GATE", "id"}, {"RESULT", "result"}, {"WHY", NULL, detail_cell}, {}};
+        {"GATE", "id"}, {"RESULT", "result"}, {"WHY", "detail"}, {}};
 
     cli_table_list(columns, gates);
     for (size_t i = 0; i < json_array_size(gates); i++) {
@@ -202,6 +191,13 @@ static bool is_rollback(const json_t *promotion)
     return strcmp(cli_text(promotion, "kind"), "rollback") == 0;
 }
 
+/* Its items are then only the releases that take over. */
+static bool is_withdrawal(const json_t *promotion)
+{
+    return json_is_true(json_object_get(promotion, "is_withdrawal")) &&
+           json_array_size(json_object_get(promotion, "withdrawn")) > 0;
+}
+
 const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION_TEXT_MAX])
 {
     size_t others;
@@ -209,7 +205,7 @@ const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION
     const json_t *leaving = json_object_get(promotion, "withdrawn");
     const json_t *tag = json_array_get(json_object_get(item, "tags"), 0);
 
-    if (item == NULL && leaving != NULL) {
+    if ((item == NULL && leaving != NULL) || is_withdrawal(promotion)) {
         leaving = json_array_size(leaving) > 0 ? leaving
                                                : json_object_get(promotion, "deleted_tags");
         item = json_array_get(leaving, 0);
@@ -243,7 +239,9 @@ const char *cli_promotion_mark(const json_t *promotion)
     const json_t *items = json_object_get(promotion, "items");
 
     if (is_rollback(promotion)) {
-        return items != NULL && json_array_size(items) == 0 ? " withdrawal" : " rollback";
+        return (items != NULL && json_array_size(items) == 0) || is_withdrawal(promotion)
+                   ? " withdrawal"
+                   : " rollback";
     }
     return strcmp(cli_text(promotion, "kind"), "sync") == 0 ? " sync" : "";
 }

@@ -113,25 +113,46 @@ static void add_releases(struct rollback_request *request, const json_t *release
     }
     json_array_foreach(json_object_get(releases, "withdrawn"), i, image)
     {
-        cli_rollback_withdraw(rollback, cli_text(image, "repository"), cli_text(image, "digest"));
-    }
-    json_array_foreach(json_object_get(releases, "newer_tags"), i, image)
-    {
-        cli_rollback_delete_tag(rollback, cli_text(image, "repository"), cli_text(image, "digest"),
-                                cli_text(image, "tag"));
+        cli_rollback_withdraw(rollback, cli_text(image, "repository"), cli_text(image, "digest"),
+                              NULL);
     }
     json_object_set_new(rollback->body, "revision",
                         json_integer(strtoll(request->revision, NULL, 10)));
     json_object_set(rollback->body, "preview_index", json_object_get(releases, "preview_index"));
     json_object_set(rollback->body, "revision_is_chosen",
                     json_object_get(releases, "revision_is_chosen"));
+}
+
+/* A request that names its release is right whatever happens to the stage meanwhile, so it needs
+ * neither the revision nor the tags of the preview. */
+static void make_request(struct rollback_request *request, const json_t *plan)
+{
+    const json_t *choice = json_object_get(plan, "choice"), *releases = releases_of(plan), *image;
+    struct cli_rollback *rollback = &request->rollback;
+    size_t i;
+
+    if (json_object_get(choice, "name") != NULL) {
+        cli_rollback_withdraw(rollback, cli_text(choice, "repository"), cli_text(choice, "digest"),
+                              cli_text(choice, "name"));
+    } else {
+        if (!json_is_true(json_object_get(choice, "is_predicted"))) {
+            add_tags(rollback, json_object_get(plan, "repositories"));
+        }
+        add_releases(request, releases);
+    }
+    json_array_foreach(json_object_get(releases, "newer_tags"), i, image)
+    {
+        cli_rollback_delete_tag(rollback, cli_text(image, "repository"), cli_text(image, "digest"),
+                                cli_text(image, "tag"));
+    }
     json_object_set_new(rollback->body, "hold",
                         json_string(given.repository != NULL ? "repository" : "stage"));
 }
 
-/* "2 tags are newer than revision 7 and stay: ...". one, many: the verb and what follows it. */
+/* "2 tags are newer than revision 7 and stay: ...". one, many: the verb and what follows it.
+ * fate: NULL if they remain unchanged. */
 static void print_staying(const struct rollback_request *request, FILE *out, const json_t *sample,
-                          const char *one, const char *many)
+                          const char *one, const char *many, const char *fate)
 {
     const json_t *tags = json_object_get(sample, "tags");
     int64_t n = json_member_int(sample, "count", 0);
@@ -139,8 +160,11 @@ static void print_staying(const struct rollback_request *request, FILE *out, con
     if (n == 0) {
         return;
     }
-    fprintf(out, "%lld tag%s %s revision %s and remain%s unchanged", (long long)n, cli_plural(n),
-            n == 1 ? one : many, request->revision, n == 1 ? "s" : "");
+    fprintf(out, "%lld tag%s %s revision %s and %s", (long long)n, cli_plural(n),
+            n == 1 ? one : many, request->revision,
+            fate != NULL ? fate
+            : n == 1     ? "remains unchanged"
+                         : "remain unchanged");
     for (size_t i = 0; i < json_array_size(tags); i++) {
         const char *tag = json_string_value(json_array_get(tags, i));
 
@@ -175,12 +199,12 @@ static int roll_back(const struct rollback_request *request, const json_t *plan)
     }
     if (!given.deletes_tags && !is_said) {
         print_staying(request, out, json_object_get(survey, "newer"), "is newer than",
-                      "are newer than");
+                      "are newer than", "can still be pulled");
     }
     print_staying(request, out, json_object_get(survey, "left"), "was removed or overwritten after",
-                  "were removed or overwritten after");
+                  "were removed or overwritten after", NULL);
     print_staying(request, out, blocked, "is blocked by the stage's tag rules from returning to",
-                  "are blocked by the stage's tag rules from returning to");
+                  "are blocked by the stage's tag rules from returning to", NULL);
     if (has_hidden) {
         cli_note("repositories that you cannot read have also changed, and are not rolled back");
     }
@@ -384,7 +408,7 @@ static int explain_choice(struct rollback_request *request, const json_t *plan)
     if (strcmp(outcome, "moving_tag") == 0) {
         return cli_fail(CLI_BLOCKED,
                         "the tag %s can name several images, so a repetition could roll back "
-                        "another one, and the pipeline is forward_only: specify the bad release by "
+                        "another one: specify the bad release by "
                         "a tag that has never moved, or by its digest (see caisson stage show %s)",
                         request->release, request->stage);
     }
@@ -396,18 +420,14 @@ static int explain_choice(struct rollback_request *request, const json_t *plan)
     } else if (strcmp(outcome, "absent") == 0) {
         fprintf(out, "nothing changed: stage %s does not have %s\n", request->stage, image);
     } else if (strcmp(outcome, "replaced") == 0) {
-        fprintf(out,
-                "nothing changed: a later release has replaced %s. To withdraw its image all the "
-                "same, use caisson image withdraw\n",
-                image);
+        fprintf(out, "nothing changed: a later release has replaced %s\n", image);
     } else {
         return cli_fail(
-            CLI_FAILED,
+            CLI_BLOCKED,
             "%s has no earlier release to go back to: promote a fix, or restore a withdrawn one "
-            "with --to-revision (see caisson stage history). If another release "
-            "is current, take this one out with caisson image withdraw %s. To retire the service, "
+            "with --to-revision (see caisson stage history). To retire the service, "
             "run caisson image withdraw %s --delete-tags",
-            image, image, request->image.repository);
+            image, request->image.repository);
     }
     if (cli_wants_data()) {
         cli_print_data(plan);
@@ -503,8 +523,12 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
     }
     note_consequences(request, releases_of(plan));
     warn_of_findings(repositories);
-    return asks ? cli_confirm(args, CLI_TEXT_OF("Roll back to revision %s?", request->revision))
-                : CLI_OK;
+    if (!asks) {
+        return CLI_OK;
+    }
+    return cli_confirm(args, request->release != NULL
+                                 ? CLI_TEXT_OF("Roll back %s?", args->items[0])
+                                 : CLI_TEXT_OF("Roll back to revision %s?", request->revision));
 }
 
 static int follow_plan(const struct cli_args *args, struct rollback_request *request,
@@ -514,7 +538,7 @@ static int follow_plan(const struct cli_args *args, struct rollback_request *req
     long long revision = json_member_int(choice, "revision", 0);
     int code;
 
-    if (revision == 0) {
+    if (revision == 0 && json_object_get(plan, "rollback") == NULL) {
         code = explain_choice(request, plan);
         warn_of_waiting(json_object_get(choice, "waiting"));
         return code;
@@ -522,14 +546,12 @@ static int follow_plan(const struct cli_args *args, struct rollback_request *req
     if (request->revision == NULL) {
         snprintf(request->found_revision, sizeof request->found_revision, "%lld", revision);
         request->revision = request->found_revision;
-        cli_note("revision %lld %s %s: rolling back to %lld", revision + 1,
-                 request->release != NULL ? "is the first to undo for" : "last changed",
-                 request->release != NULL ? args->items[0]
-                                          : cli_text_or(choice, "repository", request->stage),
-                 revision);
     }
-    add_tags(&request->rollback, json_object_get(plan, "repositories"));
-    add_releases(request, releases_of(plan));
+    if (given.revision == NULL && request->release == NULL) {
+        cli_note("revision %lld last changed %s: rolling back to %lld", revision + 1,
+                 cli_text_or(choice, "repository", request->stage), revision);
+    }
+    make_request(request, plan);
     code = confirm_revision(args, request, plan);
     return code != CLI_OK ? code : roll_back(request, plan);
 }
@@ -562,6 +584,13 @@ static int run_rollback(const struct cli_args *args)
                  args->items[0]);
         code = CLI_OK;
     }
+    if (code == CLI_OK && request.release != NULL &&
+        !(args->is_dry_run && json_object_get(plan, "rollback") != NULL)) {
+        /* A tag that moves may name another image by now. */
+        code = cli_rollback_check_gone(
+            &request.rollback, given.repository,
+            cli_text_or(json_object_get(plan, "choice"), "name", request.release));
+    }
     cli_rollback_close(&request.rollback);
     json_decref(plan);
     return code;
@@ -580,24 +609,21 @@ static const struct cli_option options[] = {
     "Usage: caisson " name " STAGE|REPOSITORY|IMAGE [OPTIONS]\n"                                   \
     "\n"                                                                                           \
     "  --repository NAME      roll back only this repository of STAGE\n"                           \
-    "  --to-revision N        a revision from `caisson stage history`; default: the\n"             \
-    "                         revision before the last change, even if that change\n"              \
-    "                         was a rollback (forward_only refuses that)\n"                        \
-    "  --delete-tags          also delete the tags that are newer than the revision,\n"            \
-    "                         so that Flux selects the earlier version\n"                          \
+    "  --to-revision N        restore the heads of a revision from\n"                              \
+    "                         `caisson stage history`; this can undo a rollback\n"                 \
+    "  --delete-tags          also delete the tags of the withdrawn releases\n"                    \
     "  --reason TEXT          a reason to show to the approvers\n"                                 \
     "  --wait DURATION        how long to wait for the result, such as 90s\n"                      \
     "  --pipeline NAME        required if several pipelines have this stage\n"                     \
     "  --idempotency-key KEY  a retry with the same key returns the same rollback\n"               \
     "\n"                                                                                           \
-    "Creates a promotion that undoes the promotions after the revision. Moved tags\n"              \
-    "return to their earlier images. The revision's releases become current again,\n"              \
-    "and later releases are withdrawn. Tags that retention removed are not restored.\n"            \
-    "IMAGE names the bad release, as REPOSITORY:TAG or REPOSITORY@DIGEST. Only that\n"             \
-    "release is undone, and nothing changes unless it is current. Use this in CI.\n"               \
-    "The rollback must pass the gates in the stage's \"rollback\" setting. Without that\n"         \
-    "setting, it must pass all gates except soak, age, version, base-image, checklist\n"           \
-    "and vulnerabilities. The command warns if scans found critical or high\n"                     \
+    "Withdraws a release with its variants. Each channel then goes to its best\n"                  \
+    "remaining release. Withdrawn tags leave the tag list, but can be pulled.\n"                   \
+    "IMAGE names the bad release, as REPOSITORY:TAG or REPOSITORY@DIGEST. Use this in\n"           \
+    "CI, because it can be repeated. The exit code is 2 if a channel still serves\n"               \
+    "that image. A STAGE or REPOSITORY means what its last promotion brought.\n"                   \
+    "Of the stage's gates, a rollback must pass only the approvals, unless the stage\n"            \
+    "has a \"rollback\" setting. The command warns if scans found critical or high\n"              \
     "vulnerabilities in an image that it restores.\n"                                              \
     "A rollback of more than 200 images is split into several promotions.\n" PROMOTION_EXIT_CODES  \
     "\nExamples:\n"                                                                                \
@@ -612,9 +638,9 @@ static int run_short(const struct cli_args *args)
 }
 
 const struct cli_command cli_rollback_commands[] = {
-    {"stage rollback", "roll back a stage or image to an earlier revision", HELP("stage rollback"),
+    {"stage rollback", "take back a bad release, or return to a revision", HELP("stage rollback"),
      CLI_ACTION(run_rollback, ONE_PLACE, options, .changes = true)},
-    {"rollback", "roll back a stage or image to an earlier revision", HELP("rollback"),
+    {"rollback", "take back a bad release, or return to a revision", HELP("rollback"),
      CLI_ACTION(run_short, ONE_PLACE, options, .changes = true)},
     {},
 };

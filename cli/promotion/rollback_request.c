@@ -78,10 +78,10 @@ void cli_rollback_restore(struct cli_rollback *rollback, const char *repository,
 }
 
 void cli_rollback_withdraw(struct cli_rollback *rollback, const char *repository,
-                           const char *digest)
+                           const char *digest, const char *release)
 {
-    json_object_set_new(entry_of(rollback, repository, digest, "delete_tags", NULL), "keep_release",
-                        json_false());
+    json_object_update_new(entry_of(rollback, repository, digest, "delete_tags", NULL),
+                           json_pack("{s:b, s:s*}", "keep_release", false, "release", release));
 }
 
 void cli_rollback_delete_tag(struct cli_rollback *rollback, const char *repository,
@@ -336,6 +336,41 @@ int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions)
 }
 
 /* --- what users must know --------------------------------------------------------------------- */
+
+int cli_rollback_check_gone(const struct cli_rollback *rollback, const char *repository,
+                            const char *release)
+{
+    const struct cli_call call = {
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/environments/"
+                         "%s?pipeline=%s&rollback=true&choose=true&repository=%s&release=%s",
+                         cli_text(rollback->body, "to"), cli_text(rollback->body, "pipeline"),
+                         repository, release)};
+    json_t *preview = NULL;
+    int code = cli_fetch(rollback->args->client, &call, &preview);
+    const json_t *served = json_object_get(json_object_get(preview, "choice"), "still_served");
+
+    (void)fflush(stdout);
+    for (size_t i = 0; i < json_array_size(served); i++) {
+        const char *channel = cli_text(json_array_get(served, i), "channel");
+        const char *head = cli_text(json_array_get(served, i), "release");
+
+        if (head[0] != '\0') {
+            code = cli_fail(CLI_BLOCKED,
+                            "%s%s%s still serves the image of %s, as the release %s: to take it "
+                            "out, run caisson rollback %s%c%s",
+                            repository, channel[0] != '\0' ? ":" : "", channel, release, head,
+                            repository, strchr(head, ':') != NULL ? '@' : ':', head);
+        } else {
+            code = cli_fail(CLI_BLOCKED,
+                            "%s:%s still serves the image of %s, because it has no earlier "
+                            "release: promote another one with --tag %s, or add --delete-tags",
+                            repository, channel, release, channel);
+        }
+    }
+    json_decref(preview);
+    return code;
+}
 
 void cli_rollback_note_stops(const json_t *ids)
 {

@@ -31,8 +31,9 @@ void cli_rollback_close(struct cli_rollback *rollback);
  * must have until then, JSON's null if it must not exist, or NULL if that is not known. */
 void cli_rollback_restore(struct cli_rollback *rollback, const char *repository, const char *digest,
                           const char *tag, json_t *expect);
+/* release: the "name" of the preview's choice, or NULL if the user has named none. */
 void cli_rollback_withdraw(struct cli_rollback *rollback, const char *repository,
-                           const char *digest);
+                           const char *digest, const char *release);
 /* Call it after the image was withdrawn, if it is. */
 void cli_rollback_delete_tag(struct cli_rollback *rollback, const char *repository,
                              const char *digest, const char *tag);
@@ -48,6 +49,11 @@ bool cli_rollback_is_empty(const struct cli_rollback *rollback);
  * stop one, or an exit code after a message. */
 [[nodiscard]] int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions);
 
+/* For a named release, after its rollback or withdrawal: reads the choice again. Returns
+ * CLI_BLOCKED after a message if a channel still serves its image, and otherwise CLI_OK or the exit
+ * code of a failed request. */
+[[nodiscard]] int cli_rollback_check_gone(const struct cli_rollback *rollback,
+                                          const char *repository, const char *release);
 /* Print on stderr that these open promotions will stop, if there are any. */
 void cli_rollback_note_stops(const json_t *ids);
 

@@ -36,10 +36,11 @@ static struct {
 
 static void add_stages(json_t *list, const json_t *pipeline)
 {
+    const json_t *stages = json_object_get(json_object_get(pipeline, "document"), "stages");
     const json_t *stage, *gate;
     size_t i, k;
 
-    json_array_foreach(json_object_get(json_object_get(pipeline, "document"), "stages"), i, stage)
+    json_array_foreach(stages, i, stage)
     {
         json_t *gates = json_array();
 
@@ -52,7 +53,7 @@ static void add_stages(json_t *list, const json_t *pipeline)
                                               cli_text(stage, "name"), "pipeline",
                                               cli_text(pipeline, "name"), "repositories",
                                               cli_text(stage, "repos"), "from",
-                                              stage_document_from(stage), "gates", gates));
+                                              stage_document_from(stages, i), "gates", gates));
         if (json_array_size(json_object_get(stage, "from")) > 1) {
             json_t *others = json_copy(json_object_get(stage, "from"));
 

@@ -194,7 +194,7 @@ static int take_next(const struct place *place, char to[CLI_NAME_MAX])
 
     json_array_foreach(stages_of(place->pipeline), i, stage)
     {
-        const char *source = stage_document_from(stage);
+        const char *source = stage_document_from(stages_of(place->pipeline), i);
 
         if (source != NULL && strcmp(source, from) == 0) {
             json_array_append(names, json_object_get(stage, "name"));

@@ -6,12 +6,13 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/finding_labels.h"
 #include "cli/output.h"
 #include "cli/promotion/across_pipelines.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/severity.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -205,7 +206,7 @@ static void print_reasons(const json_t *rows)
 
 static void add_findings(struct cli_table *table, const char *change, const json_t *group)
 {
-    const json_t *list = json_object_get(group, "list"), *finding;
+    json_t *list = cli_findings_labeled(json_object_get(group, "list")), *finding;
     long long more = json_member_int(group, "total", 0) - (long long)json_array_size(list);
     size_t i;
 
@@ -225,6 +226,7 @@ static void add_findings(struct cli_table *table, const char *change, const json
         cli_table_cell(table, "-");
         cli_table_cell(table, "-");
     }
+    json_decref(list);
 }
 
 static void print_findings(const json_t *vulnerabilities)
@@ -246,10 +248,32 @@ static void print_findings(const json_t *vulnerabilities)
     }
 }
 
+/* The changed, added and removed packages as a new list, in which namesakes go by their URLs. */
+static json_t *package_rows(const json_t *packages)
+{
+    static const char *const lists[] = {"changed", "added", "removed", NULL};
+    json_t *rows = json_array(), *labeled, *row;
+    size_t i;
+
+    for (const char *const *list = lists; *list != NULL; list++) {
+        json_array_foreach(json_object_get(packages, *list), i, row)
+        {
+            json_t *copy = json_copy(row);
+
+            json_object_set(copy, "package", json_object_get(row, "name"));
+            json_array_append_new(rows, copy);
+        }
+    }
+    cli_sort(rows, "name", CLI_ASCENDING);
+    labeled = cli_findings_labeled(rows);
+    json_decref(rows);
+    return labeled;
+}
+
 static void print_packages(const json_t *packages)
 {
     static const struct cli_column columns[] = {
-        {"PACKAGE", "name"},
+        {"PACKAGE", "package"},
         {"WAS", "before", cli_cell_list, .blank = "-"},
         {"BECOMES", "after", cli_cell_list, .blank = "-"},
         {},
@@ -264,15 +288,11 @@ static void print_packages(const json_t *packages)
         }
         return;
     }
-    all = json_array();
-    json_array_extend(all, json_object_get(packages, "changed"));
-    json_array_extend(all, json_object_get(packages, "added"));
-    json_array_extend(all, json_object_get(packages, "removed"));
+    all = package_rows(packages);
     if (json_array_size(all) == 0) {
         cli_line("no package changes%s%s", platform != NULL ? " for " : "",
                  platform != NULL ? platform : "");
     } else {
-        cli_sort(all, "name", CLI_ASCENDING);
         printf("\n");
         cli_table_list(columns, all);
         if (platform != NULL) {

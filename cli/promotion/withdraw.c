@@ -1,3 +1,4 @@
+#include "base/json.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
@@ -13,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* `caisson image withdraw`. It is a rollback that restores nothing. */
+/* `caisson image withdraw`. It is a rollback that does not hold automatic promotions. */
 
 constexpr unsigned SHOWN_MAX = 20; /* Releases and tags, before the question. */
 
@@ -27,11 +28,12 @@ struct withdrawing {
     struct cli_image image; /* Only its repository is set for a retirement. */
     char pipeline[CLI_NAME_MAX], stage[CLI_NAME_MAX];
     bool is_retirement;
+    json_t *choice; /* What the server knows about the named release, or NULL. */
 };
 
 /* The tags and even the image may be gone after the first run, so only the record can tell. If this
  * request fails, the others say why. */
-static bool is_done(const struct cli_args *args, const struct withdrawing *withdrawing)
+static bool is_done(const struct cli_args *args, struct withdrawing *withdrawing)
 {
     const struct cli_image *image = &withdrawing->image;
     const struct cli_call call = {
@@ -42,12 +44,14 @@ static bool is_done(const struct cli_args *args, const struct withdrawing *withd
                          image->digest[0] != '\0' ? image->digest : image->tag),
         .is_quiet = true};
     struct cli_reply reply;
-    const json_t *choice = cli_request(args->client, &call, &reply) == CLI_OK
-                               ? json_object_get(reply.body, "choice")
-                               : NULL;
-    bool is_withdrawn = strcmp(cli_text(choice, "outcome"), "withdrawn") == 0 &&
-                        json_array_size(json_object_get(choice, "tags")) == 0;
+    json_t *choice = cli_request(args->client, &call, &reply) == CLI_OK
+                         ? json_object_get(reply.body, "choice")
+                         : NULL;
+    bool is_withdrawn =
+        strcmp(cli_text(choice, "outcome"), "withdrawn") == 0 &&
+        (!given.deletes_tags || json_array_size(json_object_get(choice, "tags")) == 0);
 
+    withdrawing->choice = json_incref(choice);
     cli_reply_release(&reply);
     return is_withdrawn;
 }
@@ -84,6 +88,15 @@ static int read_argument(const struct cli_args *args, struct withdrawing *withdr
     return CLI_OK;
 }
 
+/* An image that has an earlier release too keeps the tags of that one. */
+static bool is_own_tag(const struct withdrawing *withdrawing, const json_t *tag)
+{
+    return strcmp(cli_text(tag, "digest"), withdrawing->image.digest) == 0 &&
+           (json_object_get(withdrawing->choice, "name") == NULL ||
+            json_list_has(json_object_get(withdrawing->choice, "tags"),
+                          json_member_bytes(tag, "name")));
+}
+
 /* content: the stage's tags in the repository, whose name may be another than the user gave. */
 static void add_images(struct withdrawing *withdrawing, const json_t *content)
 {
@@ -95,7 +108,8 @@ static void add_images(struct withdrawing *withdrawing, const json_t *content)
     size_t i;
 
     if (!withdrawing->is_retirement) {
-        cli_rollback_withdraw(rollback, name, withdrawing->image.digest);
+        cli_rollback_withdraw(rollback, name, withdrawing->image.digest,
+                              cli_text_or(withdrawing->choice, "name", NULL));
     }
     json_array_foreach(json_object_get(repository, "tags"), i, tag)
     {
@@ -103,10 +117,9 @@ static void add_images(struct withdrawing *withdrawing, const json_t *content)
 
         if (withdrawing->is_retirement && json_object_get(seen, digest) == NULL) {
             json_object_set_new(seen, digest, json_true());
-            cli_rollback_withdraw(rollback, name, digest);
+            cli_rollback_withdraw(rollback, name, digest, NULL);
         }
-        if (given.deletes_tags &&
-            (withdrawing->is_retirement || strcmp(digest, withdrawing->image.digest) == 0)) {
+        if (given.deletes_tags && (withdrawing->is_retirement || is_own_tag(withdrawing, tag))) {
             cli_rollback_delete_tag(rollback, name, digest, cli_text(tag, "name"));
         }
     }
@@ -117,10 +130,15 @@ static int make_plan(const struct cli_args *args, struct withdrawing *withdrawin
 {
     const char *repository = withdrawing->image.repository;
     json_t *content = NULL;
-    int code = withdrawing->is_retirement
+    bool is_named = json_object_get(withdrawing->choice, "name") != NULL;
+    int code = withdrawing->is_retirement || is_named
                    ? CLI_OK
                    : cli_image_locate(args->client, args->items[0], &withdrawing->image);
 
+    if (is_named) { /* The stage may have the release without a tag of that name. */
+        snprintf(withdrawing->image.digest, sizeof withdrawing->image.digest, "%s",
+                 cli_text(withdrawing->choice, "digest"));
+    }
     if (code == CLI_OK) {
         const struct cli_call call = {
             .method = "GET",
@@ -132,10 +150,9 @@ static int make_plan(const struct cli_args *args, struct withdrawing *withdrawin
     if (code == CLI_OK) {
         add_images(withdrawing, content);
         json_object_update_new(withdrawing->rollback.body,
-                               json_pack("{s:s, s:s, s:O*, s:b}", "pipeline", withdrawing->pipeline,
-                                         "to", withdrawing->stage, "preview_index",
-                                         json_object_get(content, "raft_index"), "retire",
-                                         withdrawing->is_retirement));
+                               json_pack("{s:O*, s:b}", "preview_index",
+                                         is_named ? NULL : json_object_get(content, "raft_index"),
+                                         "retire", withdrawing->is_retirement));
     }
     json_decref(content);
     return code;
@@ -173,6 +190,7 @@ static int confirm_and_request(const struct cli_args *args, const struct withdra
     int code = CLI_OK;
 
     if (json_array_size(deleted) == 0 &&
+        !json_is_true(json_object_get(withdrawing->choice, "is_predicted")) &&
         (json_array_size(withdrawn) == 0 ||
          json_is_true(json_object_get(json_array_get(withdrawn, 0), "is_withdrawn")))) {
         say_nothing_changed(args, withdrawing);
@@ -205,6 +223,11 @@ static int run_withdraw(const struct cli_args *args)
     code = code != CLI_OK ? code
                           : cli_stage_of(args->client, given.pipeline, withdrawing.image.repository,
                                          withdrawing.pipeline, withdrawing.stage);
+    if (code == CLI_OK) {
+        json_object_update_new(
+            withdrawing.rollback.body,
+            json_pack("{s:s, s:s}", "pipeline", withdrawing.pipeline, "to", withdrawing.stage));
+    }
     if (code == CLI_OK && !withdrawing.is_retirement && is_done(args, &withdrawing)) {
         say_nothing_changed(args, &withdrawing);
     } else {
@@ -212,7 +235,13 @@ static int run_withdraw(const struct cli_args *args)
         code = code != CLI_OK ? code : cli_rollback_try(&withdrawing.rollback, promotions);
         code = code != CLI_OK ? code : confirm_and_request(args, &withdrawing, promotions);
     }
+    if (code == CLI_OK && json_object_get(withdrawing.choice, "name") != NULL &&
+        !args->is_dry_run) {
+        code = cli_rollback_check_gone(&withdrawing.rollback, withdrawing.image.repository,
+                                       cli_text(withdrawing.choice, "name"));
+    }
     cli_rollback_close(&withdrawing.rollback);
+    json_decref(withdrawing.choice);
     json_decref(promotions);
     return code;
 }
@@ -235,10 +264,10 @@ const struct cli_command cli_withdraw_commands[] = {
      "  --pipeline NAME        required if several pipelines have the repository\n"
      "  --idempotency-key KEY  a retry with the same key returns the same promotion\n"
      "\n"
-     "A withdrawn release can still be pulled, but it is not current, and goes to no\n"
-     "later stage until somebody promotes it into this stage again. Unlike a rollback,\n"
-     "this brings no earlier release back. It needs the same permission and approvals\n"
-     "as a rollback. Even after --delete-tags, no other image can use its version tag.\n"
+     "This is the rollback of a named release, except that it does not hold automatic\n"
+     "promotions. It needs the same permission and approvals. The release's channels\n"
+     "go to their best remaining release. Its tags leave the tag list, but can be\n"
+     "pulled. Even after --delete-tags, no other image can use its version tag.\n"
      "With only a repository, the command retires the service: it withdraws every\n"
      "release and deletes all their tags.\n" PROMOTION_EXIT_CODES "\nExamples:\n"
      "  caisson image withdraw test/shop/web:15.0.0 --reason 'meant 1.5.0'\n"

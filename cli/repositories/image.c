@@ -7,6 +7,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/finding_labels.h"
 #include "cli/image_argument.h"
 #include "cli/limit_option.h"
 #include "cli/options.h"
@@ -23,6 +24,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 constexpr int FOUND_MAX = 100; /* The server returns at most this many of each kind. */
 constexpr int PART_MIN = 3;    /* Fewer characters are a part of nearly every package's name. */
@@ -65,9 +67,21 @@ static void name_cell(struct cli_table *table, const json_t *found)
     cli_table_cell(table, "%s", name_of(found, name));
 }
 
-static bool is_cut(const json_t *finding)
+/* These images are among those that were searched partially. */
+static void note_unread(const json_t *coverage)
 {
-    return json_is_true(json_object_get(finding, "is_cut"));
+    long long unverified = json_member_int(coverage, "unverified", 0);
+    long long too_large = json_member_int(coverage, "too_large", 0);
+
+    if (unverified > 0) {
+        cli_note("%lld %s an attachment that is not verified yet, which may be a report: search "
+                 "again soon",
+                 unverified, unverified == 1 ? "has" : "have");
+    }
+    if (too_large > 0) {
+        cli_note("%lld %s a report that was too large to read in full", too_large,
+                 too_large == 1 ? "has" : "have");
+    }
 }
 
 /* "Nothing to list" must not pass for "not affected". Returns the exit code. */
@@ -91,6 +105,7 @@ static int note_coverage(const json_t *document)
                  "searched.",
                  searched, cli_plural(searched), partly, unscanned,
                  unscanned == 1 ? "was" : "were");
+        note_unread(coverage);
     }
     if (unscanned > 0 && is_said) {
         cli_note("an image is scanned only if a scanner covers its repository (see `caisson "
@@ -125,7 +140,8 @@ static int note_similar_packages(const struct cli_client *client, const char *te
     size_t i;
     int code;
 
-    if (!cli_is_brief() || strlen(text) < PART_MIN || strlen(text) > SCAN_QUERY_MAX) {
+    if (!cli_is_brief() || strlen(text) < PART_MIN || strlen(text) > SCAN_QUERY_MAX ||
+        strncasecmp(text, "pkg:", 4) == 0) {
         return CLI_OK;
     }
     buffer_init(&path, CLI_URL_MAX);
@@ -139,7 +155,7 @@ static int note_similar_packages(const struct cli_client *client, const char *te
     {
         const char *name = cli_text(finding, "package");
 
-        if (!is_cut(finding) && !json_list_has(names, bytes_of_string(name)) &&
+        if (!json_list_has(names, bytes_of_string(name)) &&
             cli_find(listed, "package", name) == NULL) {
             json_array_append_new(names, json_string(name));
         }
@@ -209,25 +225,24 @@ static int list_images(const struct cli_client *client, const char *repository)
     return code;
 }
 
-static void version_cell(struct cli_table *table, const json_t *finding)
-{
-    cli_table_cell(table, "%s",
-                   is_cut(finding) ? "(list cut)" : cli_text_or(finding, "version", "-"));
-}
-
 /* A new list. The platforms of an index go by its tag, so their rows would read the same. */
 static json_t *distinct_findings(const json_t *findings)
 {
+    static const char *const unseen[] = {"found_by", "aliases",    "purl",
+                                         "paths",    "more_paths", NULL};
     json_t *distinct = json_array(), *seen = json_object(), *finding;
+    json_t *labeled = cli_findings_labeled(findings);
     size_t i;
 
-    json_array_foreach(findings, i, finding)
+    json_array_foreach(labeled, i, finding)
     {
         json_t *row = json_copy(finding);
         char name[CLI_URL_MAX], *text;
 
         json_object_set_new(row, "digest", json_string(name_of(finding, name)));
-        json_object_del(row, "found_by");
+        for (const char *const *key = unseen; *key != NULL; key++) {
+            json_object_del(row, *key);
+        }
         text = json_dumps(row, JSON_COMPACT | JSON_SORT_KEYS);
         if (text == NULL || json_object_get(seen, text) == NULL) {
             json_object_set_new(seen, text, json_true());
@@ -237,6 +252,7 @@ static json_t *distinct_findings(const json_t *findings)
         json_decref(row);
     }
     json_decref(seen);
+    json_decref(labeled);
     return distinct;
 }
 
@@ -248,7 +264,7 @@ static void print_findings(const json_t *document)
         {"VULNERABILITY", "vulnerability", .blank = "-"},
         {"SEVERITY", "severity", .blank = "-"},
         {"PACKAGE", "package", .blank = "-", .is_minor = true},
-        {"VERSION", NULL, version_cell, .is_minor = true},
+        {"VERSION", "version", .blank = "-", .is_minor = true},
         {"FIXED IN", "fixed_in", .blank = "-", .is_minor = true},
         {"STAGE", "stage", .blank = "-", .is_minor = true},
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
@@ -266,7 +282,6 @@ static int list_findings(const struct cli_client *client, const char *repository
 {
     json_t *document, *wanted = json_array(), *finding;
     struct buffer path;
-    int64_t n_cut = 0;
     size_t i;
     int code;
 
@@ -281,7 +296,6 @@ static int list_findings(const struct cli_client *client, const char *repository
         if ((repository[0] == '\0' || strcmp(cli_text(finding, "repository"), repository) == 0) &&
             (!given.is_untagged || json_array_size(json_object_get(finding, "tags")) == 0)) {
             json_array_append(wanted, finding);
-            n_cut += is_cut(finding);
         }
     }
     if (code == CLI_OK) {
@@ -293,12 +307,6 @@ static int list_findings(const struct cli_client *client, const char *repository
     if (code == CLI_OK && given.cve == NULL) {
         code = note_similar_packages(client, given.package,
                                      repository[0] != '\0' ? repository : NULL, wanted);
-    }
-    if (n_cut > 0) {
-        code = cli_fail(CLI_FAILED,
-                        "the package list is truncated for %lld image%s, which may contain %s or "
-                        "more versions of it: check them directly with the scanner",
-                        (long long)n_cut, cli_plural(n_cut), given.package);
     }
     json_decref(wanted);
     json_decref(document);
@@ -462,13 +470,14 @@ const struct cli_command cli_image_commands[] = {
      "  --untagged       only images without a tag\n"
      "  --limit N        only the N newest images of the repository\n"
      "  --cve ID         only images with this vulnerability\n"
-     "  --package NAME   only images with this package, vulnerable or not\n"
+     "  --package NAME   only images with this package, vulnerable or not; NAME may be\n"
+     "                   a package URL, such as pkg:npm/lodash@4.17.20\n"
      "  --stage NAME     the current images of this stage, with their vulnerabilities\n"
      "  --pipeline NAME  with --stage: only this pipeline; default: all\n"
      "  --severity LEVEL with --stage: only images with vulnerabilities of this\n"
      "                   severity or higher (critical, high, medium, low, unknown)\n"
      "  --failing        with --stage: only images that would not pass the stage's\n"
-     "                   evidence gates today\n"
+     "                   evidence gates today, even gates that only warn\n"
      "  --all            with --stage: also all other images that have a tag\n"
      "\n"
      "REPOSITORY is optional with --cve and --package. These options search the\n"

@@ -74,6 +74,18 @@ static void print_origin(const json_t *origin)
     cli_line("pushed by a job of %s%s", cli_text(origin, "issuer"), text);
 }
 
+static void print_check(const json_t *check)
+{
+    const char *image = cli_text(check, "image"), *platform = cli_text(check, "platform");
+    char pipelines[256];
+
+    cli_join(json_object_get(check, "pipelines"), ", ", pipelines, sizeof pipelines);
+    cli_line("check %s%s%.19s%s%s: %s, reported by %s%s%s", cli_text(check, "context"),
+             image[0] != '\0' ? " of its image " : "", image, platform[0] != '\0' ? " for " : "",
+             platform, cli_text(check, "state"), cli_text(check, "reporter"),
+             pipelines[0] != '\0' ? " in pipeline " : "", pipelines);
+}
+
 static void print_reports(const json_t *body)
 {
     const json_t *one;
@@ -90,12 +102,15 @@ static void print_reports(const json_t *body)
     print_platform_evidence(body);
     json_array_foreach(json_object_get(body, "statuses"), i, one)
     {
-        char pipelines[256];
-
-        cli_join(json_object_get(one, "pipelines"), ", ", pipelines, sizeof pipelines);
-        cli_line("check %s: %s, reported by %s%s%s", cli_text(one, "context"),
-                 cli_text(one, "state"), cli_text(one, "reporter"),
-                 pipelines[0] != '\0' ? " in pipeline " : "", pipelines);
+        print_check(one);
+    }
+    json_array_foreach(json_object_get(body, "platform_statuses"), i, one)
+    {
+        print_check(one);
+    }
+    if (json_is_true(json_object_get(body, "is_platform_statuses_cut"))) {
+        cli_line("checks of its other images may be omitted: run caisson image show with the "
+                 "digest of one of them");
     }
     json_array_foreach(json_object_get(body, "holds"), i, one)
     {
@@ -287,6 +302,10 @@ static int add_description(const struct cli_client *client, const struct cli_ima
     if (code == CLI_OK && (is_named || reply.status != 404)) {
         code = cli_reply_check(&reply);
         json_object_update(about, reply.body);
+    }
+    if (code == CLI_OK) {
+        code = cli_vulnerabilities_fetch_rest(client, call.path,
+                                              json_object_get(about, "vulnerabilities"));
     }
     cli_reply_release(&reply);
     return code;

@@ -12,7 +12,7 @@
 #include "cli/report.h"
 #include "cli/repositories/repositories.h"
 #include "cli/table.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/severity.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -22,6 +22,25 @@ static struct {
 
 /* --- tag list --------------------------------------------------------------------------------- */
 
+static void note_unlisted(const json_t *tags)
+{
+    json_t *names = json_array(), *tag;
+    char text[512];
+    size_t i;
+
+    json_array_foreach(tags, i, tag)
+    {
+        if (json_is_true(json_object_get(tag, "is_unlisted"))) {
+            json_array_append(names, json_object_get(tag, "tag"));
+        }
+    }
+    if (json_array_size(names) > 0) {
+        cli_join(names, ", ", text, sizeof text);
+        cli_note("these tags can be pulled, but are not listed for tools such as Flux: %s", text);
+    }
+    json_decref(names);
+}
+
 static void print_tags(const json_t *document)
 {
     static const struct cli_column columns[] = {
@@ -36,6 +55,7 @@ static void print_tags(const json_t *document)
     };
 
     cli_limited_list(columns, json_object_get(document, "tags"), given.limit);
+    note_unlisted(json_object_get(document, "tags"));
 }
 
 static const struct cli_option list_options[] = {

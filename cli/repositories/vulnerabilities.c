@@ -1,13 +1,64 @@
 #include "cli/repositories/vulnerabilities.h"
 
 #include "base/bytes.h"
+#include "base/escape.h"
 #include "base/json.h"
+#include "cli/answers.h"
+#include "cli/cli.h"
+#include "cli/client.h"
+#include "cli/finding_labels.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "promotion/evidence/scan_gaps.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/scan_gaps.h"
+#include "promotion/reports/severity.h"
 
 constexpr unsigned ABSENT_NAMED = 30; /* Platforms that one message names. */
+
+int cli_vulnerabilities_fetch_rest(const struct cli_client *client, const char *path, json_t *scan)
+{
+    int code = CLI_OK;
+
+    while (code == CLI_OK && json_member_string(scan, "last") != NULL) {
+        json_t *answer = NULL, *page;
+        struct buffer next;
+
+        buffer_init(&next, CLI_URL_MAX);
+        buffer_append_string(&next, path);
+        escape_parameter(&next, "last", json_member_string(scan, "last"));
+        code = cli_fetch(client, &(struct cli_call){.method = "GET", .path = buffer_string(&next)},
+                         &answer);
+        page = json_object_get(answer, "vulnerabilities");
+        json_array_extend(json_object_get(scan, "list"), json_object_get(page, "list"));
+        json_object_set(scan, "last",
+                        json_array_size(json_object_get(page, "list")) > 0
+                            ? json_object_get(page, "last")
+                            : json_null());
+        json_decref(answer);
+        buffer_release(&next);
+    }
+    json_object_del(scan, "last");
+    return code;
+}
+
+int64_t cli_vulnerabilities_unlisted(const json_t *scan)
+{
+    int64_t n = -(int64_t)json_array_size(json_object_get(scan, "list"));
+
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        n += json_member_int(json_object_get(scan, "counts"), severity_names[i], 0);
+    }
+    return n > 0 ? n : 0;
+}
+
+static bool has_too_large(const json_t *reports)
+{
+    for (size_t i = 0; i < json_array_size(reports); i++) {
+        if (json_is_true(json_object_get(json_array_get(reports, i), "is_too_large"))) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool has_some(const json_t *object, const char *key)
 {
@@ -49,11 +100,19 @@ static const char *missing_part(const json_t *scan)
 {
     const json_t *reports = json_object_get(scan, "reports");
     bool is_waiting = json_member_int(scan, "waiting", 0) > 0;
+    bool is_unverified = json_member_int(scan, "unverified", 0) > 0;
 
+    if (has_some(scan, "refused")) {
+        return "the newest report was refused";
+    }
     if (json_array_size(reports) == 0) {
         return has_some(scan, "failures") ? "the scan failed"
                : is_waiting               ? "not scanned yet"
+               : is_unverified            ? "no report is verified yet"
                                           : "no verified report";
+    }
+    if (has_too_large(reports)) {
+        return "a report is too large to read";
     }
     if (count_empty(reports) == json_array_size(reports)) {
         return "no packages that the scanner knows";
@@ -70,6 +129,7 @@ static const char *missing_part(const json_t *scan)
     }
     return has_some(scan, "failures") ? "the last scan failed"
            : is_waiting               ? "not all scanners are done"
+           : is_unverified            ? "not all attachments are verified yet"
                                       : NULL;
 }
 
@@ -146,9 +206,10 @@ void cli_cell_report(struct cli_table *table, const json_t *report)
     bool is_incomplete = bytes_equal_string(json_member_bytes(report, "outcome"), "incomplete");
 
     counts_cell(table, json_object_get(report, "counts"),
-                json_member_string(report, "nothing") != NULL ? "no known packages"
-                : is_incomplete                               ? "incomplete"
-                                                              : NULL);
+                json_is_true(json_object_get(report, "is_too_large")) ? "too large to read"
+                : json_member_string(report, "nothing") != NULL       ? "no known packages"
+                : is_incomplete                                       ? "incomplete"
+                                                                      : NULL);
 }
 
 struct cli_column cli_exception_column(const json_t *findings)
@@ -162,8 +223,9 @@ struct cli_column cli_exception_column(const json_t *findings)
     return (struct cli_column){};
 }
 
-void cli_vulnerabilities_print(const json_t *list, size_t most)
+void cli_vulnerabilities_print(const json_t *findings, size_t most)
 {
+    json_t *list = cli_findings_labeled(findings);
     struct cli_column columns[] = {
         {"VULNERABILITY", "vulnerability"},
         {"SEVERITY", "severity"},
@@ -188,4 +250,5 @@ void cli_vulnerabilities_print(const json_t *list, size_t most)
         cli_table_row(&table, columns, json_array_get(list, i));
     }
     cli_table_print(&table);
+    json_decref(list);
 }

@@ -5,9 +5,19 @@
 
 #include <jansson.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* The vulnerabilities of one image (the schema Vulnerabilities of docs/openapi.yaml), for `image
  * show` and `scan show`. */
+
+struct cli_client;
+
+/* Add the further pages to the list of a scan that has its first. path: the one that it came from.
+ * Returns an exit code, after a message. scan may be NULL or null. */
+[[nodiscard]] int cli_vulnerabilities_fetch_rest(const struct cli_client *client, const char *path,
+                                                 json_t *scan);
+/* The number of findings that it counts but does not list. */
+int64_t cli_vulnerabilities_unlisted(const json_t *scan);
 
 /* Why the image may have more than the reports name, in a few words; NULL: they cover it. */
 const char *cli_vulnerabilities_gap(const json_t *scan);
@@ -24,6 +34,6 @@ void cli_cell_report(struct cli_table *table, const json_t *report);
  * none, it is the row of zeros that ends the columns. */
 struct cli_column cli_exception_column(const json_t *findings);
 /* Print a table of the first entries of its list. */
-void cli_vulnerabilities_print(const json_t *list, size_t most);
+void cli_vulnerabilities_print(const json_t *findings, size_t most);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/json.h"
 #include "cli/scans/package_list.h"
 #include "cli/scans/zip_files.h"
-#include "promotion/evidence/scan_gaps.h"
+#include "promotion/reports/scan_gaps.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 
 /* What a tool left out when it listed the packages of an image. Its list does not say that, so this
  * is read from the image's manifest and from the tool's log. The functions append to gaps, a list
- * as in promotion/evidence/scan_gaps.h. All input may be hostile. */
+ * as in promotion/reports/scan_gaps.h. All input may be hostile. */
 
 /* Layers of no known type or without a diff_id of their own, and systems other than Linux. config:
  * NULL if it cannot be read. */

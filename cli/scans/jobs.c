@@ -237,8 +237,8 @@ static enum error hand_in(const struct job_runner *worker, const struct job *job
                            : fail(why, ERROR_INVALID, "the name of the system is not UTF-8");
 
     if (error == OK) {
-        *is_same = job->key == NULL && digest_equal(&reduced.findings, &job->findings);
-        json_decref(reduced.details);
+        *is_same = job->key == NULL && digest_equal(&reduced.fingerprint, &job->findings);
+        scan_reduced_release(&reduced);
     }
     if (error == OK && !*is_same) {
         error = send_signed(worker, "PUT", JOB_PATH(worker, job, ""), statement, why);

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/package_url.h"
-#include "promotion/evidence/scan_result.h"
 
 #include <stdio.h>
 #include <zlib.h>
@@ -281,50 +280,28 @@ static void write_installed(const json_t *component, struct buffer *line)
     buffer_append_string(line, "\n");
 }
 
-/* Append the packages of the system, or the others. False: some did not fit. */
-static bool add_installed(const json_t *list, bool of_system, json_t *seen, struct buffer *out)
-{
-    const json_t *component;
-    bool is_whole = true;
-    size_t i;
-
-    json_array_foreach(json_object_get(list, "components"), i, component)
-    {
-        struct buffer line;
-
-        if ((json_member_string(component, "purl") == NULL && !is_unmatchable(component)) ||
-            json_member_bytes(component, "name").size == 0 ||
-            is_of_system(component) != of_system) {
-            continue;
-        }
-        buffer_init(&line, SCAN_INSTALLED_MAX);
-        write_installed(component, &line);
-        if (buffer_status(&line) != OK || json_object_get(seen, buffer_string(&line)) == NULL) {
-            bool fits = buffer_status(&line) == OK &&
-                        out->size + line.size + strlen(SCAN_INSTALLED_CUT) <= SCAN_INSTALLED_MAX;
-
-            if (fits) {
-                json_object_set_new(seen, buffer_string(&line), json_true());
-                buffer_append(out, buffer_view(&line));
-            }
-            is_whole = is_whole && fits;
-        }
-        buffer_release(&line);
-    }
-    return is_whole;
-}
-
 char *package_list_installed(const json_t *list)
 {
-    json_t *seen = json_object();
-    struct buffer lines;
-    bool is_whole;
+    json_t *seen = json_object(), *component;
+    struct buffer lines, line;
     char *text;
+    size_t i;
 
-    buffer_init(&lines, SCAN_INSTALLED_MAX);
-    is_whole = add_installed(list, true, seen, &lines);
-    if (!add_installed(list, false, seen, &lines) || !is_whole) {
-        buffer_append_string(&lines, SCAN_INSTALLED_CUT);
+    /* A line is shorter than its component. */
+    buffer_init(&lines, PACKAGE_LIST_MAX);
+    json_array_foreach(json_object_get(list, "components"), i, component)
+    {
+        if ((json_member_string(component, "purl") == NULL && !is_unmatchable(component)) ||
+            json_member_bytes(component, "name").size == 0) {
+            continue;
+        }
+        buffer_init(&line, PACKAGE_LIST_MAX);
+        write_installed(component, &line);
+        if (json_object_get(seen, buffer_string(&line)) == NULL) {
+            json_object_set_new(seen, buffer_string(&line), json_true());
+            buffer_append(&lines, buffer_view(&line));
+        }
+        buffer_release(&line);
     }
     text = bytes_to_string(buffer_view(&lines));
     buffer_release(&lines);

@@ -35,7 +35,7 @@ void package_list_summarize(const json_t *list, struct package_summary *out);
 struct bytes package_list_property(const json_t *owner, const char *name);
 
 /* What only the layers show is kept in the list, for later matches: first the gaps, a list as in
- * promotion/evidence/scan_gaps.h, which is borrowed. */
+ * promotion/reports/scan_gaps.h, which is borrowed. */
 void package_list_set_gaps(json_t *list, const json_t *gaps);
 /* The caller owns them. NULL: the list is by a worker that did not look for gaps. */
 json_t *package_list_gaps(const json_t *list);
@@ -45,8 +45,8 @@ void package_list_set_repository(json_t *list, struct bytes release);
 /* Make that the version of the list's system. False: it is that already, or there is none. */
 bool package_list_use_repository(json_t *list);
 
-/* Their names and versions, as promotion/evidence/scan_result.h describes them: each once, and
- * those of the system first. The caller frees it. */
+/* Their names and versions, as promotion/evidence/scan_result.h describes them: each once. The
+ * caller frees it. */
 char *package_list_installed(const json_t *list);
 
 /* A scanner finds nothing, and does not say why, if its database lacks a system. A probe shows

@@ -103,12 +103,18 @@ static void print_remarks(const json_t *answer)
     json_array_foreach(json_object_get(answer, "scanners"), i, one)
     {
         uint64_t absent_ms = cli_time_of(json_object_get(one, "absent_since"));
+        int64_t n_upgrading = json_member_int(one, "upgrading", 0);
         const char *name = cli_text(one, "name");
 
         if (absent_ms != 0) {
             cli_note(
                 "SCANNER_ABSENT: no worker of %s has polled since %s: start `caisson scan worker`",
                 name, CLI_TIME(absent_ms));
+        }
+        if (n_upgrading > 0) {
+            cli_note("%s must match %" PRId64
+                     " image%s again after the upgrade; gates wait for that",
+                     name, n_upgrading, cli_plural(n_upgrading));
         }
         if (json_is_true(json_object_get(one, "counting"))) {
             cli_note("the leader is still counting the images for %s", name);
@@ -293,7 +299,7 @@ const struct cli_command cli_scan_queue_commands[] = {
      "  production  tagged in a pipeline's last stage, or leased\n"
      "  stage       tagged in an earlier stage\n"
      "  pulled      pulled within 30 days\n"
-     "  old         never scanned, and none of the above applies\n"
+     "  old         any other image without a result, or with one of version 0.11\n"
      "\n"
      "Each database update queues the production, stage and pulled images again.\n"
      "Scans for promotions always come first. Among the other scans, every fourth\n"

@@ -12,7 +12,7 @@
  * /tmp in memory. No process of it outlives the call, or this program. */
 
 constexpr unsigned SANDBOX_TIME_MS = 8 * 60 * 1000; /* Less than a claim lasts. */
-constexpr uint64_t SANDBOX_OUTPUT = 64 << 20;
+constexpr uint64_t SANDBOX_OUTPUT = 256 << 20;
 constexpr uint64_t SANDBOX_DISK = (uint64_t)2 << 30;
 constexpr uint64_t SANDBOX_MEMORY = (uint64_t)4 << 30;
 

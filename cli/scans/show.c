@@ -13,7 +13,6 @@
 #include "cli/repositories/vulnerabilities.h"
 #include "cli/scans/package_list.h"
 #include "cli/table.h"
-#include "promotion/evidence/severity.h"
 #include "store/catalog/content/artifact_kind.h"
 
 #include <stdint.h>
@@ -24,8 +23,18 @@ static struct {
     bool sbom;
 } given;
 
+/* "trivy@0.70" for the URI "pkg:github/aquasecurity/trivy@0.70". */
+static void cell_tool(struct cli_table *table, const json_t *value)
+{
+    const char *uri = json_string_length(value) > 0 ? json_string_value(value) : "-";
+    const char *slash = memrchr(uri, '/', strcspn(uri, "@"));
+
+    cli_table_cell(table, "%s", slash != NULL && slash[1] != '\0' ? slash + 1 : uri);
+}
+
 static const struct cli_column report_columns[] = {
     {.heading = "SCANNER", .key = "signer"},
+    {.heading = "TOOL", .key = "scanner", .cell = cell_tool},
     {.heading = "PLATFORM", .key = "platform", .absent = "-"},
     {.heading = "SYSTEM", .key = "system", .absent = "-", .is_minor = true},
     {.heading = "SCANNED", .key = "time", .cell = cli_cell_age, .absent = "-"},
@@ -78,17 +87,33 @@ static void note_gaps(const json_t *reports)
     }
 }
 
+static void note_causes(const json_t *scan)
+{
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach(json_object_get(scan, "failures"), i, one)
+    {
+        const char *platform = cli_text(one, "platform");
+
+        cli_note("%s failed%s%s: %s", cli_text(one, "signer"), platform[0] != '\0' ? " for " : "",
+                 platform, cli_text(one, "cause"));
+    }
+    json_array_foreach(json_object_get(scan, "refused"), i, one)
+    {
+        const char *platform = cli_text(one, "platform");
+
+        cli_note("the report%s%s in %s was refused: %s", platform[0] != '\0' ? " for " : "",
+                 platform, cli_text(one, "digest"), cli_text(one, "cause"));
+    }
+}
+
 /* A list that may be short of findings must not pass for a clean one. */
 static int conclude(const struct cli_image *image, const char *kind, const json_t *scan)
 {
     const char *gap = cli_vulnerabilities_gap(scan);
-    int64_t n_unlisted = -(int64_t)json_array_size(json_object_get(scan, "list"));
-    const json_t *failure;
-    size_t i;
+    int64_t n_unlisted = cli_vulnerabilities_unlisted(scan);
 
-    for (i = 0; i < SEVERITIES; i++) {
-        n_unlisted += json_member_int(json_object_get(scan, "counts"), severity_names[i], 0);
-    }
     note_gaps(json_object_get(scan, "reports"));
     cli_vulnerabilities_note_absent(scan);
     if (json_is_true(json_object_get(scan, "is_unreadable"))) {
@@ -98,16 +123,10 @@ static int conclude(const struct cli_image *image, const char *kind, const json_
                         CLI_IMAGE_TEXT(image));
     }
     if (n_unlisted > 0) {
-        cli_note("%lld more finding%s not listed: a long report keeps only the most severe",
-                 (long long)n_unlisted, n_unlisted == 1 ? " is" : "s are");
+        cli_note("%lld more finding%s counted but not listed", (long long)n_unlisted,
+                 n_unlisted == 1 ? " is" : "s are");
     }
-    json_array_foreach(json_object_get(scan, "failures"), i, failure)
-    {
-        const char *platform = cli_text(failure, "platform");
-
-        cli_note("%s failed%s%s: %s", cli_text(failure, "signer"),
-                 platform[0] != '\0' ? " for " : "", platform, cli_text(failure, "cause"));
-    }
+    note_causes(scan);
     /* An upgrade alone must not make scripts fail that passed before it. */
     if (gap == NULL || cli_vulnerabilities_are_only_old(scan)) {
         return CLI_OK;
@@ -115,11 +134,24 @@ static int conclude(const struct cli_image *image, const char *kind, const json_
     if (json_member_int(scan, "waiting", 0) > 0) {
         return cli_fail(CLI_WAITING, "%s: %s; see `caisson scan list`", CLI_IMAGE_TEXT(image), gap);
     }
+    if (json_member_int(scan, "unverified", 0) > 0) {
+        return cli_fail(CLI_WAITING, "%s: %s; try again soon", CLI_IMAGE_TEXT(image), gap);
+    }
+    if (json_array_size(json_object_get(scan, "refused")) > 0) {
+        return cli_fail(CLI_FAILED, "%s: %s; attach a newer one that can be read",
+                        CLI_IMAGE_TEXT(image), gap);
+    }
     if (json_array_size(json_object_get(scan, "reports")) == 0 &&
         strcmp(kind, ARTIFACT_CHART) == 0) {
         return cli_fail(CLI_FAILED,
                         "%s: %s; it is a chart, which the registry's scanners do not scan: look at "
                         "the images that it uses",
+                        CLI_IMAGE_TEXT(image), gap);
+    }
+    if (!json_is_object(scan) || json_is_false(json_object_get(scan, "has_scanner"))) {
+        return cli_fail(CLI_FAILED,
+                        "%s: %s, and no scanner covers its repository; attach a report that a key "
+                        "of its pipeline has signed, or see `caisson help scanner`",
                         CLI_IMAGE_TEXT(image), gap);
     }
     /* Nothing waits, so the queue has no answer; a request makes a scan, or says why not. */
@@ -205,6 +237,10 @@ static int run_show(const struct cli_args *args)
                          image.digest);
     code = cli_fetch(args->client, &call, &answer);
     if (code == CLI_OK) {
+        code = cli_vulnerabilities_fetch_rest(args->client, call.path,
+                                              json_object_get(answer, "vulnerabilities"));
+    }
+    if (code == CLI_OK) {
         const json_t *scan = json_object_get(answer, "vulnerabilities");
 
         if (json_is_object(scan)) {
@@ -235,7 +271,8 @@ const struct cli_command cli_scan_show_commands[] = {
      "Exit codes: 0 if the results cover the whole image, regardless of the findings;\n"
      "1 if they do not, for example because a scanner could not evaluate part of the\n"
      "image, or a remote has not fetched one of its platforms; 3 if a scan has not\n"
-     "finished. With --sbom, 0 if the package list was printed.\n"
+     "finished, or an attachment is not verified yet. With --sbom, 0 if the package\n"
+     "list was printed.\n"
      "\n"
      "Examples:\n"
      "  caisson scan show dev/shop/web:1.0\n"

@@ -12,8 +12,8 @@
 #include "cli/scans/package_list.h"
 #include "cli/scans/sandbox.h"
 #include "cli/search_path.h"
-#include "promotion/evidence/scan_gaps.h"
 #include "promotion/evidence/scan_result.h"
+#include "promotion/reports/scan_gaps.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,9 +25,9 @@
 #define DATABASE    "/database" /* In the sandbox. */
 #define JAVA_FOLDER "java-db"   /* Trivy looks for its Java index there. */
 #define JAVA_FILE   "trivy-java.db"
-constexpr unsigned VALUES_MAX = 4000000; /* The most values in a report. */
-constexpr unsigned PROBE_MAX = 4096;     /* Bytes of a probe whose outcome is remembered. */
-constexpr unsigned PROBES_MAX = 256;     /* So many are remembered; images can name any system. */
+constexpr unsigned VALUES_MAX = 16000000; /* The most values in a report. */
+constexpr unsigned PROBE_MAX = 4096;      /* Bytes of a probe whose outcome is remembered. */
+constexpr unsigned PROBES_MAX = 256;      /* So many are remembered; images can name any system. */
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 #define FINDS_NOTHING "it finds no vulnerabilities in %s packages that are known to be vulnerable"

@@ -45,7 +45,7 @@ struct tool_result {
     char *installed; /* package_list_installed(). */
     const char
         *nothing; /* Why the system's packages were not matched; or NULL. It is a gap, too. */
-    /* What the tool could not judge, as in promotion/evidence/scan_gaps.h. NULL: unknown, since the
+    /* What the tool could not judge, as in promotion/reports/scan_gaps.h. NULL: unknown, since the
      * package list is by an earlier version. */
     json_t *gaps;
 };

@@ -19,9 +19,11 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/content/reserved_names.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
+#include "store/catalog/scans/database_guard.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -36,8 +38,10 @@ static const struct rights *rights_of(struct decision *decision)
     const struct identity *identity = decision->view->identity;
 
     if (!decision->has_rights && decision->view->txn != NULL) {
-        decision->rights = subject_rights(
-            decision->view->txn, bytes_of(identity->name, identity->size), decision->repository);
+        struct bytes subject = bytes_of(identity->name, identity->size);
+
+        decision->rights = subject_rights(decision->view->txn, subject, decision->repository);
+        database_guard(decision->view->txn, subject, decision->repository, &decision->rights);
     }
     decision->has_rights = true;
     return &decision->rights;
@@ -137,7 +141,9 @@ static bool stage_passes(struct decision *decision)
         return true;
     }
     catalog_write_rule(decision->view->txn, decision->repository, &rule);
-    return rule.mode == WRITE_OPEN;
+    return rule.mode == WRITE_OPEN &&
+           ((decision->action & ACTION_DELETE) != 0 ||
+            !name_is_reserved(decision->view->txn, decision->repository, NULL));
 }
 
 static bool read_only_passes(struct decision *decision)

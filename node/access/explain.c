@@ -15,7 +15,9 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/content/reserved_names.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/scans/database_guard.h"
 
 constexpr int TEXT_MAX = 2048;
 
@@ -118,7 +120,8 @@ static void explain_stage(const struct decision *decision, struct buffer *becaus
     struct reason why;
 
     catalog_write_rule(decision->view->txn, decision->repository, &rule);
-    if (write_rule_is_of_receipts(&rule, decision->repository, &why)) {
+    if (write_rule_is_of_receipts(&rule, decision->repository, &why) ||
+        reserved_name_check(decision->view->txn, decision->repository, &why) != OK) {
         buffer_append_string(because, why.text);
         buffer_print(way_out, "push to a repository of your own");
         return;
@@ -273,6 +276,9 @@ static void explain_step(const struct decision *decision, enum decision_step ste
     case STEP_GRANTS:
         buffer_print(because, "no grant of %s allows %s on " BYTES_FMT, name, verb,
                      BYTES_ARG(repository));
+        if (search->allowing.size > 0 && repository_has_database(decision->view->txn, repository)) {
+            buffer_print(because, ", because patterns do not cover the database of a scanner");
+        }
         buffer_print(way_out, "ask an administrator: caisson access grant %s '%s:" BYTES_FMT "'",
                      name, verb, BYTES_ARG(repository));
         break;

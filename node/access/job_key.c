@@ -6,11 +6,13 @@
 #include "base/json.h"
 #include "node/access/issuers/issuer.h"
 #include "node/access/issuers/preset.h"
+#include "node/access/issuers/rules.h"
 #include "node/access/token.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/level.h"
 #include "store/catalog/origins.h"
 
 #include <stdio.h>
@@ -28,16 +30,37 @@ static void set_origins(json_t *job, const struct issuer_preset *preset, const j
     }
 }
 
-/* Add the person who started the job, if an administrator linked them (`caisson user link`). */
+/* The id at the issuer of the user who started the job. The rule's own claim replaces the preset's.
+ */
+static bool find_starter(struct catalog_txn *txn, const struct trust_rule *rule,
+                         const json_t *claims, char id[CLAIM_TEXT_MAX])
+{
+    const struct issuer_preset *defaults;
+    char name[TRUST_CLAIM_MAX + 1];
+
+    if (rule->person_claim.size > 0) {
+        snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(rule->person_claim));
+        return claim_text(claims, name, id);
+    }
+    defaults = rule_defaults(txn, rule->issuer);
+    return defaults != NULL && issuer_preset_starter(defaults, claims, id);
+}
+
+/* Add who started the job: their id at the issuer, and their user if an administrator has linked
+ * them (`caisson user link`). */
 static void set_person(json_t *job, struct catalog_txn *txn, const struct trust_rule *rule,
                        const json_t *claims)
 {
-    char name[TRUST_CLAIM_MAX + 1], id[CLAIM_TEXT_MAX];
+    char id[CLAIM_TEXT_MAX];
     struct external_identity person;
 
-    snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(rule->person_claim));
-    if (name[0] != '\0' && claim_text(claims, name, id) &&
-        catalog_external_by_id(txn, rule->issuer, bytes_of_string(id), &person) == OK) {
+    if (!find_starter(txn, rule, claims, id)) {
+        return;
+    }
+    if (catalog_level(txn) >= LEVEL_12) { /* Older members refuse a command whose origin has it. */
+        json_object_set_new(job, "starter_id", json_string(id));
+    }
+    if (catalog_external_by_id(txn, rule->issuer, bytes_of_string(id), &person) == OK) {
         CHECK(json_object_set_new(job, "person",
                                   json_stringn((const char *)person.user.data, person.user.size)) ==
               0);

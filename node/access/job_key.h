@@ -14,7 +14,8 @@
  * A key contains the origin of the job, to be recorded with its pushes:
  *
  *   {"issuer": "github", "repository": "org/app", "repository_id", "run", "commit", "ref",
- *    "person": "alice"}      without the fields that the issuer did not give */
+ *    "person": "alice", "starter_id": "583231"}      without the fields that the issuer did not
+ * give */
 
 struct catalog_txn;
 struct signature_cache;

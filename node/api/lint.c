@@ -7,8 +7,6 @@
 #include "base/text/field_name.h"
 #include "node/api/forms/form.h"
 #include "node/api/forms/zone_rules.h"
-#include "node/api/lint_evidence.h"
-#include "node/api/lint_identities.h"
 #include "node/api/setting_patterns.h"
 #include "node/core/config.h"
 #include "node/core/peers/outbound.h"
@@ -19,9 +17,11 @@
 #include "node/http/exchange.h"
 #include "node/remotes/upstream/location.h"
 #include "promotion/evidence/trust.h"
-#include "promotion/gates/approvals.h"
+#include "promotion/gates/denials.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_people.h"
+#include "promotion/pipelines/signer_faults.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/views/gate_urls.h"
@@ -39,34 +39,6 @@ constexpr int MONTHS_MAX = 24;
 
 /* --- pipelines -------------------------------------------------------------------------------- */
 
-static void warn_rules(const struct stage *stage, const struct gate *gate, json_t *warnings)
-{
-    for (size_t i = 0; i < gate->n_parts; i++) {
-        warn_rules(stage, &gate->parts[i], warnings);
-    }
-    if (approvals_may_count_twice(gate, gate)) {
-        WARN(warnings,
-             "stage %s, gate %s: one person can satisfy several of its rules; set distinct: true, "
-             "or distinct: false if this is intended",
-             stage->name, gate->id);
-    }
-}
-
-/* Compare the gate with the gates before it. */
-static void warn_shared_approvals(const struct stage *stage, const struct gate *gate,
-                                  json_t *warnings)
-{
-    for (const struct gate *other = stage->gates; other < gate; other++) {
-        if (approvals_may_count_twice(other, gate)) {
-            WARN(warnings,
-                 "stage %s, gates %s and %s: one person can satisfy both; put their rules into one "
-                 "gate with distinct: true, or set distinct: false if this is intended",
-                 stage->name, other->id, gate->id);
-            return;
-        }
-    }
-}
-
 static void warn_stage(const struct pipeline *pipeline, const struct stage *stage, json_t *warnings)
 {
     bool has_people = false;
@@ -75,8 +47,6 @@ static void warn_stage(const struct pipeline *pipeline, const struct stage *stag
         const struct gate *gate = &stage->gates[i];
 
         has_people = has_people || strcmp(gate_type_name(gate), "approvals") == 0;
-        warn_rules(stage, gate, warnings);
-        warn_shared_approvals(stage, gate, warnings);
         if (gate->mode != GATE_ENFORCE) {
             WARN(warnings, "stage %s, gate %s: %sits mode does not block promotions", stage->name,
                  gate->id, gate->is_mandatory ? "mandatory, but " : "");
@@ -121,10 +91,10 @@ static void warn_times(const json_t *value, const char *place, json_t *warnings)
     }
 }
 
-enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why)
+/* The caller releases *out, also after an error. */
+static enum error read_pipeline(const json_t *document, struct pipeline **out, struct reason *why)
 {
     json_t *with_zones = json_deep_copy(document);
-    struct pipeline *pipeline = NULL;
     struct buffer text;
     enum error error = form_check_gate_types(form_kind_find("pipeline"), document, why);
 
@@ -132,23 +102,38 @@ enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason
     gate_urls_shorten(with_zones);
     buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);
     json_write(&text, with_zones);
-    error = error != OK ? error : pipeline_parse(buffer_view(&text), BYTES_NONE, &pipeline, why);
+    error = error != OK ? error : pipeline_parse(buffer_view(&text), BYTES_NONE, out, why);
+    buffer_release(&text);
+    json_decref(with_zones);
+    return error;
+}
+
+enum error lint_new_pipeline(const json_t *document, struct reason *why)
+{
+    struct pipeline *pipeline = NULL;
+    enum error error = read_pipeline(document, &pipeline, why);
+
+    error = error != OK ? error : denials_check(pipeline, NULL, LEVEL_12, why);
+    error = error != OK ? error : signer_faults_check_file(document, why);
+    error = error != OK ? error : pipeline_people_check(NULL, pipeline, why);
+    pipeline_release(pipeline);
+    return error;
+}
+
+enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why)
+{
+    struct pipeline *pipeline = NULL;
+    enum error error = read_pipeline(document, &pipeline, why);
+
     error = error != OK ? error : pipeline_check_keys(pipeline, why);
     if (error == OK) {
         warn_times(document, "", warnings);
-        lint_identities(document, warnings);
-        lint_evidence(document, clock_wall_ms(), warnings);
-        if (pipeline->changes.min == 1) {
-            WARN(warnings, "changes: the author's own vote counts, so one listed administrator can "
-                           "change the pipeline alone; set min to 2 or more");
-        }
+        signer_faults_warn(document, clock_wall_ms(), warnings);
         for (size_t i = 0; i < pipeline->n_stages; i++) {
             warn_stage(pipeline, &pipeline->stages[i], warnings);
         }
     }
     pipeline_release(pipeline);
-    buffer_release(&text);
-    json_decref(with_zones);
     return error;
 }
 

@@ -15,6 +15,10 @@ struct worker;
 
 /* Parses a pipeline, and appends sentences to warnings. ERROR_INVALID. */
 enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why);
+/* ERROR_INVALID if a cluster would refuse the pipeline as a new one. It is apart from
+ * lint_pipeline(), because a cluster accepts the same faults in a pipeline that has them already.
+ */
+enum error lint_new_pipeline(const json_t *document, struct reason *why);
 /* Appends the sentences about a setting, each with its kind and name. kind is a list of
  * form_kinds[]; other kinds and invalid settings have no warnings. Only a scope with a
  * catalog can tell whether users and groups exist. */

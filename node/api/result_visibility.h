@@ -24,5 +24,12 @@ void result_show_scope(const struct result_scope *scope, json_t *object);
  * only those that count in it. */
 json_t *result_checks_json(const struct exchange *exchange, struct catalog_txn *txn,
                            const struct digest *digest, struct bytes repository);
+/* Add the same for the images of an index to an object, as "platform_statuses", each with its
+ * "image" and "platform". The caller must be allowed to pull the index. The list has at most
+ * PLATFORM_CHECKS_MAX entries, and "is_platform_statuses_cut" says whether there may be more. */
+void result_show_platform_checks(const struct exchange *exchange, struct catalog_txn *txn,
+                                 const struct digest *index, struct bytes repository,
+                                 json_t *object);
+constexpr size_t PLATFORM_CHECKS_MAX = 1000;
 
 #endif

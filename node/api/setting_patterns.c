@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/api/forms/form.h"
+#include "promotion/policy/stage_sources.h"
 #include "store/catalog/glob_check.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/resolution.h"
@@ -122,9 +123,12 @@ static void visit_text(const struct walk *walk, const json_t *text, bool owns_na
 /* --- one setting ------------------------------------------------------------------------------ */
 
 /* The log itself keeps other names away from promotion-only stages. */
-static bool is_promotion_only(const json_t *stage)
+static bool is_promotion_only(const struct walk *walk, const json_t *list, size_t i)
 {
-    return bytes_equal_string(json_member_bytes(stage, "write"), "promotion-only");
+    const char *write = strcmp(walk->place->member, "stages") == 0 ? stage_document_write(list, i)
+                                                                   : NULL;
+
+    return write != NULL && strcmp(write, "promotion-only") == 0;
 }
 
 /* A text, or a list of texts, grants or stages. */
@@ -137,8 +141,8 @@ static void visit_list(const struct walk *walk, const json_t *list)
     json_array_foreach(list, i, entry)
     {
         visit_text(walk, entry, false);
-        visit_text(walk, json_object_get(entry, "repositories"), is_promotion_only(entry));
-        visit_text(walk, json_object_get(entry, "repos"), is_promotion_only(entry));
+        visit_text(walk, json_object_get(entry, "repositories"), is_promotion_only(walk, list, i));
+        visit_text(walk, json_object_get(entry, "repos"), is_promotion_only(walk, list, i));
     }
 }
 

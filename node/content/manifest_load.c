@@ -73,8 +73,18 @@ static void load_over(struct manifest_load *load, enum error error)
         cache_add_copy(load->worker->content->manifests->contents,
                        cache_key_of_digest(&load->digest), buffer_view(&content));
     }
+    /* cppcheck-suppress autoVariables ; only the callback uses it, and may free the load. */
+    load->lent = &content;
     load->cb(load, error, buffer_view(&content));
     buffer_release(&content);
+}
+
+uint8_t *manifest_load_take(struct manifest_load *load, struct bytes content)
+{
+    size_t size;
+
+    return load->lent != NULL && content.size > 0 ? buffer_take(load->lent, &size)
+                                                  : memory_copy(content.data, content.size);
 }
 
 /* --- from the bucket --- */
@@ -237,6 +247,7 @@ void pullable_load_start(struct worker *worker, struct manifest_load *load,
     load->worker = worker;
     load->digest = content->digest;
     load->limit = limit;
+    load->lent = NULL;
     load->cb = cb;
     load->n_holders = load->next_holder = 0;
     load->cold.size = 0;

@@ -35,6 +35,7 @@ struct manifest_load {
     struct list link; /* In the queue for a read. */
     struct digest digest;
     struct buffer content;
+    struct buffer *lent; /* During the callback: the content, unless it is from the cache. */
     size_t limit;
     enum error status;
     struct pool_work work;
@@ -48,6 +49,10 @@ struct manifest_load {
 /* Load at most limit bytes. The callback may be called before this returns (on a cache hit). */
 void pullable_load_start(struct worker *worker, struct manifest_load *load,
                          const struct pullable *content, size_t limit, manifest_load_cb cb);
+
+/* In the callback, after a success: keep the content, without copying it if it is large. The caller
+ * frees the result, which is never NULL. */
+uint8_t *manifest_load_take(struct manifest_load *load, struct bytes content);
 
 /* These two call pullable_find() first, so no transaction may be open; the callback also gets its
  * errors. */

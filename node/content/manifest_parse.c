@@ -293,6 +293,8 @@ static enum error read_list(struct manifest *out, const json_t *list, const char
         if (!has_chart && artifact_is_chart_part(media_type)) {
             reference->note = artifact_type_note(BYTES_LITERAL(ARTIFACT_CHART));
             has_chart = true;
+        } else if (artifact_is_deployable_part(bytes_of_string(media_type))) {
+            reference->note = artifact_type_note(BYTES_LITERAL(ARTIFACT_DEPLOYABLE));
         }
         /* The "manifests" of an index may also list other content: BuildKit's caches have layers
          * and their config there. */

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "node/events/event.h"
 #include "node/events/sentence.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/stamps.h"
@@ -33,6 +34,7 @@ json_t *audit_entry_json(struct catalog_txn *txn, const struct audit_record *rec
         document_of(record->details), "previous", json_of_digest(&record->previous));
     struct digest digest;
 
+    sentence_restore_details(json_object_get(entry, "details"));
     digest_of(DIGEST_SHA256, record->packed, &digest);
     json_object_set_new(entry, "digest", is_whole ? json_of_digest(&digest) : json_null());
     json_object_set_new(entry, "from",

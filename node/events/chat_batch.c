@@ -3,8 +3,8 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "node/events/event.h"
-#include "promotion/evidence/severity.h"
 #include "promotion/receipts/stage_receipts.h"
+#include "promotion/reports/severity.h"
 
 #include <string.h>
 

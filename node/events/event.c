@@ -8,10 +8,11 @@
 #include "base/text/letters.h"
 #include "base/text/wildcard.h"
 #include "node/content/image_version.h"
-#include "promotion/evidence/severity.h"
 #include "promotion/lifecycle/create.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/promotion.h"
+#include "promotion/reports/severity.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/audit/kinds.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/manifests.h"
@@ -442,6 +443,7 @@ static void describe_record(struct catalog_txn *txn, const struct audit_record *
                           : record->subject.size > 0 ? record->subject
                                                      : record->pipeline;
 
+    sentence_restore_details(details);
     snprintf(out->subject, sizeof out->subject, BYTES_FMT, BYTES_ARG(object));
     letters_mark_cut(out->subject, sizeof out->subject);
     out->data = json_pack("{s:o, s:I, s:o, s:o, s:o, s:o, s:n, s:o, s:o, s:o}", "actor",

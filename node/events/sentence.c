@@ -6,8 +6,8 @@
 #include "base/nearest.h"
 #include "base/text/letters.h"
 #include "node/events/event.h"
-#include "promotion/evidence/severity.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/reports/severity.h"
+#include "promotion/wording/migrations/remedy.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -28,7 +28,7 @@
 #include "node/http/proxied.h"
 #include "node/http/record.h"
 #include "node/http/refusal.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/wording/migrations/remedy.h"
 #include "store/catalog/access/rights.h"
 
 #include <stdarg.h>

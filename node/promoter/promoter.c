@@ -22,12 +22,12 @@
 #include "node/promoter/remote_watch.h"
 #include "node/promoter/verify.h"
 #include "node/promoter/webhooks.h"
-#include "node/scans/migrations/scan_migration.h"
 #include "promotion/automatic/automatic_watch.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/evaluation/evidence_wanted.h"
 #include "promotion/lifecycle/awaited.h"
 #include "promotion/lifecycle/commands.h"
+#include "promotion/lifecycle/evidence_sync.h"
 #include "promotion/lifecycle/watch.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
@@ -66,8 +66,7 @@
  * which posts the task "changed" once, and again only after a turn has cleared the flag.
  *
  * A stop lets the proposals, checks and the verification under way end, then closes the timer, the
- * webhooks, the attachments, the receipter, the watch over remotes and the migration of scan
- * results, and frees the promoter. */
+ * webhooks, the attachments, the receipter and the watch over remotes, and frees the promoter. */
 
 constexpr int TURN_MAX = 16; /* Evaluations, commits and automatic changes of one turn, each. */
 /* A turn begins no further evaluation after this time. Their number alone is no limit for it: one
@@ -118,7 +117,6 @@ struct promoter {
     struct receipter *receipter;
     struct exception_notices *notices;
     struct remote_watch *remotes;
-    struct scan_migration *migration;
     /* Sent by the control thread at the first change since the last turn started: there may be
      * thousands of entries a second, and each message costs the worker a turn of its loop. */
     struct task changed;
@@ -127,10 +125,11 @@ struct promoter {
     bool is_told; /* The message has arrived. */
     struct periodic job;
     struct periodic_proposal propose;
-    struct watch_turn turn; /* The last one, whose results are in the four lists. */
+    struct watch_turn turn; /* The last one, whose results are in the five lists. */
     char due[TURN_MAX][PROMOTION_ID_SIZE + 1], awaited[TURN_MAX][PROMOTION_ID_SIZE + 1];
     char unverified[TURN_MAX][PROMOTION_ID_SIZE + 1], work[TURN_MAX][PROMOTION_ID_SIZE + 1];
-    size_t next, next_awaited;
+    char lacking[TURN_MAX][PROMOTION_ID_SIZE + 1];
+    size_t next, next_awaited, next_lacking;
     struct pool_work large;
     struct due large_due; /* The pool has examined it. */
     struct list attempts;
@@ -167,9 +166,6 @@ static void close_next(void *data)
         break;
     case 4:
         remote_watch_close(promoter->remotes, close_next, promoter);
-        break;
-    case 5:
-        scan_migration_close(promoter->migration, close_next, promoter);
         break;
     default:
         pull_check_free(promoter->large_due.check);
@@ -377,7 +373,7 @@ static bool commit_next(struct promoter *promoter)
     return has_command || promoter->current != NULL;
 }
 
-static void awaited_cb(struct periodic_proposal *request, enum error, const struct command_result *)
+static void noted_cb(struct periodic_proposal *request, enum error, const struct command_result *)
 {
     struct promoter *promoter = container_of(request, struct promoter, propose);
 
@@ -394,8 +390,22 @@ static bool await_next(struct promoter *promoter)
     command_promotion_await(periodic_command(&promoter->propose), &promoter->propose.id,
                             BYTES_LITERAL("caisson"),
                             bytes_of_string(promoter->awaited[promoter->next_awaited++]));
-    periodic_propose(&promoter->job, &promoter->propose, "record that a promotion waits",
-                     awaited_cb);
+    periodic_propose(&promoter->job, &promoter->propose, "record that a promotion waits", noted_cb);
+    return true;
+}
+
+static bool sync_next(struct promoter *promoter)
+{
+    char sync[PROMOTION_ID_SIZE + 1];
+
+    if (promoter->next_lacking == promoter->turn.n_lacking) {
+        return false;
+    }
+    promotion_id_make(agreed_time_ms(promoter->worker), sync);
+    command_promotion_sync_evidence(
+        periodic_command(&promoter->propose), &promoter->propose.id, BYTES_LITERAL("caisson"),
+        bytes_of_string(promoter->lacking[promoter->next_lacking++]), bytes_of_string(sync));
+    periodic_propose(&promoter->job, &promoter->propose, "promote late attachments", noted_cb);
     return true;
 }
 
@@ -403,7 +413,8 @@ static void turn_later(struct promoter *promoter);
 
 static void propose_next(struct promoter *promoter)
 {
-    promoter->is_busy = commit_next(promoter) || await_next(promoter) || take_next(promoter);
+    promoter->is_busy = commit_next(promoter) || await_next(promoter) || sync_next(promoter) ||
+                        take_next(promoter);
     if (!promoter->is_busy) {
         turn_later(promoter);
     }
@@ -494,7 +505,7 @@ static void take_results(struct promoter *promoter)
         webhooks_consider(promoter->webhooks, promoter->work[i]);
         attachments_consider(promoter->attachments, promoter->work[i]);
     }
-    promoter->next = promoter->next_awaited = promoter->n_taken = 0;
+    promoter->next = promoter->next_awaited = promoter->next_lacking = promoter->n_taken = 0;
     for (size_t i = 0; i < turn->n_unverified; i++) {
         enqueue(promoter, promoter->unverified[i]);
     }
@@ -544,6 +555,8 @@ static void turn(struct promoter *promoter)
         .work_max = TURN_MAX,
         .awaited = promoter->awaited,
         .awaited_max = TURN_MAX,
+        .lacking = promoter->lacking,
+        .lacking_max = TURN_MAX,
         .waited = count_wait,
         .has_time = has_time,
         .data = promoter,
@@ -637,7 +650,6 @@ struct promoter *promoter_start(struct worker *worker)
     promoter->receipter = receipter_open(worker);
     promoter->notices = exception_notices_open(worker);
     promoter->remotes = remote_watch_open(worker);
-    promoter->migration = scan_migration_open(worker);
     promoter->changed.run = changed_cb;
     list_init(&promoter->attempts);
     periodic_open(&promoter->job, JOB_PROMOTIONS, worker, tick, NULL);

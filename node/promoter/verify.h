@@ -3,30 +3,28 @@
 
 #include "base/error.h"
 #include "base/pool.h"
-#include "node/content/manifest_load.h"
-#include "node/content/memory_claim.h"
 #include "node/core/control/control.h"
 #include "promotion/evaluation/evidence_wanted.h"
-#include "promotion/evidence/evidence.h"
 
-/* Verifies the evidence that gates depend on, one piece after the other:
+/* Reads what gates depend on and apply cannot read, one task after the other, and proposes a record
+ * of each: evidence (verify_evidence.c), excerpts of scan reports (verify_excerpt.c), and the forms
+ * of layers (verify_layer.c).
  *
- *   claim memory --> load the manifest, its layers, the subject --> verify in libuv's pool
- *                --> evidence.record
- *
- * The next piece does not wait for the record, so that several records share a sync of the log.
- * Any node may do this, even two at once: their records are equal. Evidence that cannot be read,
- * because no holder answers, is left for later; all other evidence is recorded, trusted or not, and
- * not verified again. Excerpts of scan results (promotion/gates/scan_judge.h) take the same way. */
+ * The next task does not wait for the record, so that several records share a sync of the log. Any
+ * node may do this, even two at once: their records are equal. Evidence that cannot be read,
+ * because no holder answers, or whose report cannot be stored, is left for later. All other
+ * evidence is recorded, trusted or not, and not verified again. */
 
 struct trust;
 struct verify;
 struct worker;
 
-/* n_recorded: pieces of evidence that are now in the catalog, including this node's. */
-typedef void (*verify_cb)(struct verify *verify, size_t n_recorded);
+/* How often a request looks for tasks while it makes progress. Excerpts are known only after their
+ * evidence, a round has at most EVIDENCE_TASKS_MAX tasks, and more evidence may keep arriving. */
+constexpr unsigned VERIFY_ROUNDS_MAX = 64;
 
-struct verify_blob; /* A loaded blob. */
+/* n_recorded: tasks whose record is now in the catalog, including this node's. */
+typedef void (*verify_cb)(struct verify *verify, size_t n_recorded);
 
 struct verify {
     void *data; /* The owner's. */
@@ -34,23 +32,12 @@ struct verify {
     struct worker *worker;
     struct evidence_wanted wanted;
     struct trust *trust;
-    size_t next, n_recorded;
-    struct verify_blob *blobs; /* The evidence's manifest, the subject, the layers. */
-    size_t n_blobs, n_loaded;
-    size_t need; /* The memory for the task, in bytes. */
-    struct memory_claim claim;
-    struct manifest_load load;
-    struct pool_work work;
-    uint64_t now_ms;
-    struct evidence_facts found;
-    /* While blobs[n_loaded] is verified again: see promotion/evaluation/keys_at_push.h. */
-    struct pipeline *former_keys;
-    struct evidence_facts former;
-    struct buffer excerpt;
-    bool is_deleted; /* The evidence is in no repository, but kept. */
-    bool is_cut;     /* Some of the evidence's layers were not loaded. */
-    enum error status;
+    enum error status; /* From opening the keys. */
     struct reason why;
+    size_t next, n_recorded;
+    struct pool_work work;
+    struct control_read read;
+    uint64_t index;     /* The entry of the last record. */
     size_t n_proposing; /* Records that are proposed, but not yet applied. */
     bool is_idle;       /* No task is under way, so the end of a proposal continues. */
     bool is_canceled;
@@ -63,5 +50,20 @@ void verify_start(struct worker *worker, struct verify *verify, struct evidence_
                   verify_cb cb);
 /* Start no further task; the callback still runs. */
 void verify_cancel(struct verify *verify);
+
+/* --- between verify.c and the files that do its tasks ----------------------------------------- */
+
+/* Do the task on the worker's loop. It is borrowed until its end. Each frees its memory, and then
+ * calls exactly one of the functions below, possibly before it returns. */
+void verify_evidence(struct verify *verify, const struct evidence_task *task);
+void verify_excerpt(struct verify *verify, const struct evidence_task *task);
+void verify_layer(struct verify *verify, const struct evidence_task *task);
+
+/* Takes the command. */
+void verify_task_propose(struct verify *verify, const struct buffer *command);
+/* The task is left for a later run. */
+void verify_task_fail(struct verify *verify, const char *why);
+/* The task is not needed: its record exists already, or its evidence is gone. */
+void verify_task_skip(struct verify *verify, bool is_recorded);
 
 #endif

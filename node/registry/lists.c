@@ -17,6 +17,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unlisted_tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/names.h"
@@ -195,6 +196,7 @@ static enum error fill_tags(struct page *page, struct catalog_txn *txn)
     struct bytes name = exchange_parameter(page->exchange, "name"), tag;
     enum error error = catalog_repository_exists(txn, name);
     struct usage usage;
+    bool has_unlisted;
 
     if (error != OK) {
         return error;
@@ -206,8 +208,11 @@ static enum error fill_tags(struct page *page, struct catalog_txn *txn)
     }
     buffer_print(&page->body, "{\"name\":\"" BYTES_FMT "\",\"tags\":[",
                  BYTES_ARG(exchange_named(page->exchange)));
+    has_unlisted = repository_has_unlisted_tags(txn, name);
     TAG_FOR_EACH (tag, txn, name, page_after(page)) {
-        if (!page_offer(page, tag) || --page->left == 0) {
+        bool is_listed = !has_unlisted || !tag_is_unlisted(txn, name, tag);
+
+        if ((is_listed && !page_offer(page, tag)) || --page->left == 0) {
             break;
         }
     }
@@ -219,9 +224,13 @@ static void tags_list(struct exchange *exchange)
     page_start(exchange, fill_tags, LOOP_NAMES_MAX);
 }
 
-/* The tags of a remote repository: the upstream's and the cached ones. */
+/* The tags of a remote repository. Another node may have seen a newer list of the upstream than
+ * this one, so the catalog has the last word on which tags are unlisted. */
 static void cached_tags_list(struct exchange *exchange, const json_t *names)
 {
+    struct bytes repository = exchange_parameter(exchange, "name");
+    struct catalog_txn txn;
+    bool has_unlisted;
     struct page page;
     struct bytes last;
     json_t *name;
@@ -233,14 +242,18 @@ static void cached_tags_list(struct exchange *exchange, const json_t *names)
     (void)exchange_query(exchange, "last", 0, &last);
     buffer_print(&page.body, "{\"name\":\"" BYTES_FMT "\",\"tags\":[",
                  BYTES_ARG(exchange_named(exchange)));
+    catalog_read(exchange_worker(exchange)->catalog, &txn);
+    has_unlisted = repository_has_unlisted_tags(&txn, repository);
     json_array_foreach(names, i, name)
     {
         struct bytes tag = json_bytes(name);
 
-        if (tag_is_valid(tag) && bytes_compare(tag, last) > 0 && !page_offer(&page, tag)) {
+        if (tag_is_valid(tag) && bytes_compare(tag, last) > 0 &&
+            !(has_unlisted && tag_is_unlisted(&txn, repository, tag)) && !page_offer(&page, tag)) {
             break;
         }
     }
+    catalog_read_end(&txn);
     page_answer(&page);
 }
 

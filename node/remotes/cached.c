@@ -9,6 +9,7 @@
 #include "node/remotes/answer.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unlisted_tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -48,6 +49,17 @@ static void names_add(struct names *names, char *name_taken)
     names->items[names->n++] = name_taken;
 }
 
+static void names_add_upstream(struct names *names, const json_t *upstream)
+{
+    for (size_t i = 0; i < json_array_size(upstream); i++) {
+        const char *name = json_string_value(json_array_get(upstream, i));
+
+        if (name != NULL && tag_is_valid(bytes_of_string(name))) { /* Valid tags need no escapes. */
+            names_add(names, memory_string(name));
+        }
+    }
+}
+
 static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
@@ -74,28 +86,51 @@ static void names_write(struct names *names, struct buffer *out)
     free(names->items);
 }
 
+/* Returns the number of tags, including the unlisted ones, which are not written. */
 static size_t tags_merge(struct catalog_txn *txn, struct bytes repository, const json_t *upstream,
                          struct buffer *out)
 {
+    bool has_unlisted = repository_has_unlisted_tags(txn, repository);
     struct names names = {.n = 0};
-    const json_t *item;
     struct bytes tag;
-    size_t i, n;
+    size_t n = 0;
 
     TAG_FOR_EACH (tag, txn, repository, BYTES_NONE) {
-        names_add(&names, bytes_to_string(tag));
+        if (!has_unlisted || !tag_is_unlisted(txn, repository, tag)) {
+            names_add(&names, bytes_to_string(tag));
+        }
+        n++;
     }
-    json_array_foreach(upstream, i, item)
-    {
-        const char *name = json_string_value(item);
+    names_add_upstream(&names, upstream);
+    names_write(&names, out);
+    return n + json_array_size(upstream);
+}
 
-        if (name != NULL && tag_is_valid(bytes_of_string(name))) { /* Valid tags need no escapes. */
-            names_add(&names, memory_string(name));
+bool upstream_tags_write(const json_t *upstream, struct remote_answer *out)
+{
+    struct names names = {.n = 0};
+
+    names_add_upstream(&names, upstream);
+    names_write(&names, &out->content);
+    return buffer_status(&out->content) == OK;
+}
+
+json_t *cached_tags_missing_in(struct catalog_txn *txn, struct bytes repository, const json_t *list)
+{
+    json_t *missing = json_object();
+    struct bytes tag;
+
+    TAG_FOR_EACH (tag, txn, repository, BYTES_NONE) {
+        json_object_setn_new(missing, (const char *)tag.data, tag.size, json_true());
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *name = json_string_value(json_array_get(list, i));
+
+        if (name != NULL) {
+            (void)json_object_del(missing, name);
         }
     }
-    n = names.n;
-    names_write(&names, out);
-    return n;
+    return missing;
 }
 
 /* --- referrers -------------------------------------------------------------------------------- */

@@ -16,9 +16,15 @@ struct remote_answer *cached_answer(struct catalog_txn *txn, enum remote_lookup 
                                     const char *repository, const char *reference);
 
 /* Write the upstream's list, merged with the cached one, as the answer's content: names in bytewise
- * order, or descriptors by digest, without duplicates. upstream: borrowed; invalid entries are
- * skipped. False: it is too large. */
+ * order, or descriptors by digest, without duplicates or unlisted cached tags. upstream: borrowed;
+ * invalid entries are skipped. False: it is too large. */
 bool cached_list_merge(struct catalog_txn *txn, enum remote_lookup kind, const char *repository,
                        const char *reference, const json_t *upstream, struct remote_answer *out);
+/* The same for the upstream's tags alone. */
+bool upstream_tags_write(const json_t *upstream, struct remote_answer *out);
+
+/* The cached tags that an array of names lacks, as the keys of an object that the caller owns. */
+json_t *cached_tags_missing_in(struct catalog_txn *txn, struct bytes repository,
+                               const json_t *list);
 
 #endif

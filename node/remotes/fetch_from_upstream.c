@@ -39,6 +39,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/stamps.h"
@@ -49,7 +50,7 @@
 #include <string.h>
 
 constexpr unsigned UNKNOWN_MS = 60 * 1000;   /* How long "not found" is valid. */
-constexpr unsigned LIST_MS = 10 * 60 * 1000; /* How long a list is valid. */
+constexpr unsigned LIST_MS = 10 * 60 * 1000; /* How long a list is valid at most. */
 constexpr unsigned UNKEPT_MS = 10000; /* Retry after this if a manifest could not be stored. */
 
 struct upstream_fetch {
@@ -402,16 +403,35 @@ static bool manifest_look_up(struct upstream_fetch *fetch, const struct digest *
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
+/* Is the upstream's tag list the whole answer? Then a cached tag that it lacks is unlisted here
+ * too, so that a rollback reaches the tools that deploy from this cluster. A freeze keeps all tags.
+ */
+static bool replaces_cached_tags(const struct upstream_fetch *fetch, struct catalog_txn *txn)
+{
+    struct remote_record remote;
+
+    return fetch->lookup->kind == REMOTE_ASK_TAGS && !fetch->request.answer.is_cut &&
+           catalog_level(txn) >= LEVEL_12 &&
+           remote_of_repository(txn, bytes_of_string(fetch->lookup->repository), &remote) &&
+           remote.frozen_ms == 0;
+}
+
 static void list_is_there(struct upstream_fetch *fetch)
 {
     struct lookup *lookup = fetch->lookup;
     struct remote_answer *answer = remote_answer_make();
+    const json_t *list = fetch->request.answer.list;
     struct catalog_txn txn;
     bool is_whole;
 
     catalog_read(lookup->remotes->home->catalog, &txn);
-    is_whole = cached_list_merge(&txn, lookup->kind, lookup->repository, lookup->reference,
-                                 fetch->request.answer.list, answer);
+    if (replaces_cached_tags(fetch, &txn)) {
+        record_listed(lookup->remotes, &txn, lookup->repository, list);
+        is_whole = upstream_tags_write(list, answer);
+    } else {
+        is_whole = cached_list_merge(&txn, lookup->kind, lookup->repository, lookup->reference,
+                                     list, answer);
+    }
     catalog_read_end(&txn);
     if (!is_whole) {
         remote_answer_release(answer);
@@ -421,7 +441,9 @@ static void list_is_there(struct upstream_fetch *fetch)
     if (fetch->request.answer.is_cut) {
         remote_answer_warn(answer, "%s: its registry has more than is listed", lookup->repository);
     }
-    answer->fresh_for_ms = LIST_MS;
+    /* A rollback changes a tag and the tag list, and both should arrive at about the same time. */
+    answer->fresh_for_ms =
+        lookup->kind == REMOTE_ASK_TAGS && fetch->fresh_ms < LIST_MS ? fetch->fresh_ms : LIST_MS;
     lookup->confirmed_ms = agreed_time_ms(lookup->remotes->home);
     fetch_over(fetch, answer);
 }

@@ -4,10 +4,16 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/mailbox.h"
+#include "base/memory.h"
+#include "node/core/control/periodic.h"
+#include "node/core/worker.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
+#include "node/remotes/private.h"
 
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 static void asked_cb(struct remote_ask *ask, const struct remote_answer *answer, uint64_t age_ms)
@@ -47,6 +53,48 @@ void remote_tags_again(struct worker *worker, struct remote_list *request, struc
     request->cb = cb;
     remote_ask(worker, &request->ask, REMOTE_ASK_TAGS, repository, BYTES_LITERAL(""),
                REMOTE_ASK_REVALIDATE | REMOTE_ASK_FRESH, asked_cb);
+}
+
+/* It runs on the home worker, which waits for it before the node stops. */
+struct renewal {
+    struct task task;
+    struct remotes *remotes;
+    struct remote_ask ask;
+    char *repository;
+};
+
+static void renewed_cb(struct remote_ask *ask, const struct remote_answer *, uint64_t)
+{
+    struct renewal *renewal = container_of(ask, struct renewal, ask);
+    struct remotes *remotes = renewal->remotes;
+
+    free(renewal);
+    remotes_end(remotes);
+}
+
+static void renewal_run(struct task *task)
+{
+    struct renewal *renewal = container_of(task, struct renewal, task);
+    char *repository = renewal->repository;
+
+    if (periodic_is_closing(&renewal->remotes->job)) {
+        free(renewal);
+    } else {
+        remotes_begin(renewal->remotes);
+        remote_ask(renewal->remotes->home, &renewal->ask, REMOTE_ASK_TAGS,
+                   bytes_of_string(repository), BYTES_LITERAL(""), 0, renewed_cb);
+    }
+    free(repository);
+}
+
+void remote_tags_renew(struct worker *worker, struct bytes repository)
+{
+    struct renewal *renewal = memory_zero(sizeof *renewal);
+
+    renewal->remotes = worker->remotes;
+    renewal->repository = bytes_to_string(repository);
+    renewal->task.run = renewal_run;
+    mailbox_post(&worker->remotes->home->mailbox, &renewal->task);
 }
 
 void remote_repositories(struct worker *worker, struct remote_list *request, struct bytes remote,

@@ -8,8 +8,8 @@
 
 #include <jansson.h>
 
-/* Lists of a remote repository: its tags, and the referrers of an image. The upstream is asked at
- * most once in ten minutes for each. */
+/* Lists of a remote repository: its tags, and the referrers of an image. Each is valid for
+ * ten minutes; the tags only for the remote's `fresh` time, if that is shorter. */
 
 struct digest;
 struct remote_list;
@@ -33,14 +33,18 @@ struct remote_list {
     remote_list_cb cb;
 };
 
-/* An array of names, in bytewise order without duplicates: the upstream's tags and the cached
- * ones. */
+/* An array of names, in bytewise order without duplicates: the upstream's tags. If its
+ * list is cut or unavailable, or the remote is frozen, also the cached ones that are not unlisted.
+ */
 void remote_tags(struct worker *worker, struct remote_list *request, struct bytes repository,
                  remote_list_cb cb);
 /* The same for callers that can wait: the upstream is always asked, and a slow one does not cause a
  * cached answer. */
 void remote_tags_again(struct worker *worker, struct remote_list *request, struct bytes repository,
                        remote_list_cb cb);
+/* Asks for the tags without waiting, so that the catalog learns which are unlisted. Call from any
+ * thread that works for a request. */
+void remote_tags_renew(struct worker *worker, struct bytes repository);
 /* The names of the remote's repositories in a namespace, or all for "". The upstream is always
  * asked. There is a warning if the list is cut. */
 void remote_repositories(struct worker *worker, struct remote_list *request, struct bytes remote,

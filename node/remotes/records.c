@@ -17,6 +17,7 @@
 #include "node/core/control/periodic.h"
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"
+#include "node/remotes/cached.h"
 #include "node/remotes/lookups.h"
 #include "node/remotes/private.h"
 #include "node/remotes/public_sweep.h"
@@ -27,6 +28,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unlisted_tags.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -111,6 +113,43 @@ void record_gone(struct remotes *remotes, const char *repository, const char *ta
     command_id_make(&id);
     command_remote_tag(&job->propose.bytes, &id, ACTOR, &update);
     control_propose(remotes->home, &job->propose, tag_proposed);
+}
+
+static void listed_propose(struct remotes *remotes, const char *repository,
+                           const struct listed_tag *tags, size_t n)
+{
+    struct tag_job *job = tag_job_make(remotes, repository, "*");
+    struct command_id id;
+
+    command_id_make(&id);
+    command_remote_listed(&job->propose.bytes, &id, ACTOR, bytes_of_string(repository), tags, n);
+    control_propose(remotes->home, &job->propose, tag_proposed);
+}
+
+void record_listed(struct remotes *remotes, struct catalog_txn *txn, const char *repository,
+                   const json_t *upstream)
+{
+    struct bytes name = bytes_of_string(repository), tag;
+    json_t *missing = cached_tags_missing_in(txn, name, upstream);
+    bool has_unlisted = repository_has_unlisted_tags(txn, name);
+    struct listed_tag changes[REMOTE_LISTED_MAX];
+    size_t n = 0;
+
+    TAG_FOR_EACH (tag, txn, name, BYTES_NONE) {
+        bool is_listed = json_object_getn(missing, (const char *)tag.data, tag.size) == NULL;
+
+        if (is_listed == (has_unlisted && tag_is_unlisted(txn, name, tag))) {
+            changes[n++] = (struct listed_tag){.name = tag, .is_listed = is_listed};
+        }
+        if (n == REMOTE_LISTED_MAX) {
+            listed_propose(remotes, repository, changes, n);
+            n = 0;
+        }
+    }
+    if (n > 0) {
+        listed_propose(remotes, repository, changes, n);
+    }
+    json_decref(missing);
 }
 
 /* --- manifests -------------------------------------------------------------------------------- */

@@ -4,11 +4,13 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+#include <jansson.h>
 #include <stdint.h>
 
 /* Writes facts learned from an upstream to the log: a manifest and its tags in one entry, and blobs
  * of a repository that arrive at about the same time in another. On the home worker. */
 
+struct catalog_txn;
 struct digest;
 struct records;
 struct remotes;
@@ -47,5 +49,10 @@ void record_tag(struct remotes *remotes, const char *repository, const char *tag
 /* The upstream has had no such tag since gone_ms; 0: delete the cached one, too. */
 void record_gone(struct remotes *remotes, const char *repository, const char *tag,
                  uint64_t gone_ms);
+/* Records which cached tags the upstream's complete tag list has, so that this is also known while
+ * the upstream is down. Writes only what has changed. upstream: a borrowed array of names. Needs
+ * LEVEL_12. After a failure, the next list tries again. */
+void record_listed(struct remotes *remotes, struct catalog_txn *txn, const char *repository,
+                   const json_t *upstream);
 
 #endif

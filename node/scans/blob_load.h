@@ -3,14 +3,14 @@
 
 #include "node/content/manifest_load.h"
 
-/* Loads the findings or the package names of a scan result (promotion/evidence/scan_blobs.h) at any
+/* Loads the blob of a scan report (promotion/reports/scan_report.h) at any
  * node, without blocking its loop: from the worker's cache, this disk or another member. The bytes
  * are checked against the digest. */
 
 struct digest;
 struct worker;
 
-/* digest: findings or names of a struct kept_result, whose image the caller may see. No transaction
+/* digest: that of a report whose image the caller may see. No transaction
  * may be open. The caller keeps load until the callback, which runs on the worker's loop, possibly
  * before this returns, and borrows the content. ERROR_UNAVAILABLE: no member that answers has the
  * blob. */

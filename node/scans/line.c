@@ -141,6 +141,8 @@ bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint6
     } else if (need->reason == entry->reason && need->database_from_ms < entry->database_from_ms) {
         entry->database_from_ms = need->database_from_ms; /* Another gate asks for less. */
     }
+    line->n_upgrades = line->n_upgrades - entry->is_upgrade + need->is_upgrade;
+    entry->is_upgrade = need->is_upgrade;
     entry->needs_gaps &= need->needs_gaps || need->reason > entry->reason;
     entry->is_requested |= need->reason == SCAN_REASON_REQUEST;
     /* A lesser reason must not keep an image among those of promotions. */
@@ -154,6 +156,7 @@ bool scan_line_offer(struct scan_line *line, const struct scan_need *need, uint6
 void scan_line_drop(struct scan_line *line, struct line_entry *entry)
 {
     take_out(line, entry);
+    line->n_upgrades -= entry->is_upgrade;
     map_remove(&entry->by_digest);
     free(entry->repository);
     free(entry);

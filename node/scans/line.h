@@ -49,9 +49,9 @@ struct line_entry {
     char *repository;
     enum scan_reason reason;
     bool has_result, is_lost;
-    bool is_offered;   /* Since scan_line_doubt() for its reason. */
-    bool is_requested; /* Whatever its reason has become. */
-    bool needs_gaps;   /* As in struct scan_need. */
+    bool is_offered;             /* Since scan_line_doubt() for its reason. */
+    bool is_requested;           /* Whatever its reason has become. */
+    bool needs_gaps, is_upgrade; /* As in struct scan_need. */
     bool reads_layers; /* The owner's: its claim is for the layers, not for the package list. */
     unsigned n_failed;
     uint64_t database_from_ms, since_ms;
@@ -61,6 +61,7 @@ struct line_entry {
 struct scan_line {
     struct list waiting[SCAN_REASON_N], lost, workers;
     size_t n_waiting[SCAN_REASON_N];
+    size_t n_upgrades;    /* The entries with is_upgrade. */
     uint64_t database_ms; /* The newest of the present workers, or of the last ones; 0: unknown. */
     uint64_t asked_ms;    /* By any worker; 0: never. */
     uint64_t n_finished;

@@ -4,17 +4,18 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/text/name.h"
-#include "promotion/evidence/scan_gaps.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/stage_sources.h"
+#include "promotion/reports/scan_gaps.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stamps.h"
@@ -120,6 +121,13 @@ bool scan_list_is_outdated(const struct scanner_record *scanner, const struct sc
              (gaps_of(row) & SCAN_GAP_BIT(SCAN_GAP_UNIDENTIFIED_ARCHIVES)) != 0));
 }
 
+/* It is tried until it has failed once at LEVEL_12. */
+static bool is_upgrade_due(struct catalog_txn *txn, const struct scan_record *row)
+{
+    return scan_awaits_upgrade(txn, row) &&
+           (!row->has_failure || row->failure.time_ms < catalog_level_since(txn, LEVEL_12));
+}
+
 /* An image in use gets each newer database. An outdated list is made again without one, but only
  * until that has failed. */
 static bool is_due(const struct scan_context *context, const struct scan_record *row,
@@ -147,19 +155,21 @@ bool scan_need_for(const struct scan_context *context, const struct scan_image *
         return reason != SCAN_REASON_FAILED;
     }
     out->has_result = row.has_result;
+    out->is_upgrade = is_upgrade_due(context->txn, &row);
+    out->database_from_ms = least_database_ms(context->scanner, &row);
     switch (reason) {
     case SCAN_REASON_PROMOTION:
     case SCAN_REASON_REQUEST:
-        out->database_from_ms = least_database_ms(context->scanner, &row);
         return true;
     case SCAN_REASON_PRODUCTION:
     case SCAN_REASON_STAGE:
     case SCAN_REASON_PULLED:
-        return is_due(context, &row, out);
+        return out->is_upgrade || is_due(context, &row, out);
+    case SCAN_REASON_OLD:
+        return out->is_upgrade;
     case SCAN_REASON_FAILED:
         return row.has_failure;
     case SCAN_REASON_NEW:
-    case SCAN_REASON_OLD:
     case SCAN_REASON_N:
         break;
     }

@@ -10,7 +10,8 @@
 
 /* Determines which images need a vulnerability scan, and why, from the catalog and the timestamp
  * of the scanner's database. Every image is scanned once. An image in use is scanned again for
- * each newer database, and when its package list is outdated. */
+ * each newer database, and when its package list is outdated. Any image is matched again if its
+ * result awaits the upgrade (scan_awaits_upgrade()). */
 
 struct catalog_txn;
 struct scan_record;
@@ -27,7 +28,7 @@ enum scan_reason {
     SCAN_REASON_PRODUCTION, /* Tagged in a pipeline's last stage, or leased. */
     SCAN_REASON_STAGE,      /* Tagged in an earlier stage. */
     SCAN_REASON_PULLED,     /* Pulled within SCAN_PULLED_MS. */
-    SCAN_REASON_OLD,        /* Never scanned, and no reason above applies. */
+    SCAN_REASON_OLD,        /* Never scanned or not upgraded, and no reason above applies. */
     SCAN_REASON_FAILED,     /* Not queued. Its last scan failed, and none is due. */
     SCAN_REASON_N
 };
@@ -45,6 +46,7 @@ struct scan_need {
     struct scan_image image;
     enum scan_reason reason;
     bool has_result;
+    bool is_upgrade;           /* The scan replaces a result that awaits the upgrade. */
     uint64_t database_from_ms; /* The scan needs a database from this time or later. */
     bool needs_gaps;           /* The scan needs a worker that records gaps. */
 };
@@ -56,7 +58,7 @@ struct scan_context {
     const struct scanner_record *scanner;
     /* The timestamp of the newest database among its workers, or 0 if unknown. */
     uint64_t database_ms;
-    bool records_gaps; /* One of its workers records gaps (promotion/evidence/scan_gaps.h). */
+    bool records_gaps; /* One of its workers records gaps (promotion/reports/scan_gaps.h). */
 };
 
 /* Calls visit for the manifest if it is a runnable image. For an index, calls visit for the

@@ -9,6 +9,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/scans/scans.h"
 
 #include <stdlib.h>
@@ -197,6 +198,7 @@ static void survey_end(struct scan_scheduler *scheduler, uint64_t now_ms)
         }
     }
     memcpy(scheduler->left_out, scheduler->survey.left_out, sizeof scheduler->left_out);
+    scheduler->upgrades_left_out = scheduler->survey.upgrades_left_out;
     scheduler->survey.is_running = false;
     scheduler->survey.ended_ms = now_ms;
 }
@@ -210,6 +212,7 @@ static void survey_offer_cb(void *data, const struct scan_need *need)
         return;
     }
     survey->left_out[need->reason]++;
+    survey->upgrades_left_out += need->is_upgrade;
     if (need->reason < survey->next_start_reason) {
         survey->next_start_reason = need->reason;
         survey->next_start = survey->before;
@@ -245,6 +248,10 @@ void scan_scheduler_survey(const struct scheduler_view *view, size_t work)
     enum scan_reason of_tags = SCAN_REASON_OLD;
     bool is_covered = false;
 
+    if (view->scheduler->level != catalog_level(view->txn)) {
+        view->scheduler->level = catalog_level(view->txn);
+        scan_scheduler_want_survey(view->scheduler);
+    }
     if (!survey->is_running && is_survey_due(view->scheduler, view->now_ms)) {
         survey_begin(view->scheduler, view->now_ms);
     }
@@ -352,7 +359,9 @@ static struct scan_job job_of(const struct scheduler_view *view, const struct sc
     struct scan_record row;
 
     if (catalog_scan(view->txn, &entry->digest, view->scanner.name, &row) == OK && row.has_result) {
-        job.fingerprint = row.result.fingerprint;
+        /* Without it, no worker answers that the findings are the same. */
+        job.fingerprint = scan_awaits_upgrade(view->txn, &row) ? BYTES_NONE
+                                                               : row.result.fingerprint;
         if (may_match_list(view, worker, entry, &row)) {
             job.package_list = row.result.package_list;
         }
@@ -438,6 +447,7 @@ struct scan_totals scan_scheduler_totals(const struct scan_scheduler *scheduler,
     const struct scan_line *line = &scheduler->line;
     struct scan_totals totals = {.failed = line->n_waiting[SCAN_REASON_FAILED] +
                                            scheduler->left_out[SCAN_REASON_FAILED],
+                                 .upgrades = line->n_upgrades + scheduler->upgrades_left_out,
                                  .n_able = scan_line_count_able(line, now_ms)};
 
     for (size_t i = 0; i < SCAN_REASON_FAILED; i++) {

@@ -15,9 +15,9 @@
 /* Keeps a scanner's line (line.h) in step with the catalog, and takes jobs from it.
  *
  * Single manifests are reviewed when they change. A survey walks all of them, in small steps: at
- * the start, with a new database or setting, when the line runs short of what it had no room for,
- * and once an hour, for pulls. The line may be out of date in between, so each image is checked
- * again before a worker gets it. */
+ * the start, with a new database, setting or level, when the line runs short of what it had no room
+ * for, and once an hour, for pulls. The line may be out of date in between, so each image is
+ * checked again before a worker gets it. */
 
 struct scan_wanted;
 
@@ -31,9 +31,9 @@ struct scan_survey {
     struct table_key before; /* The key before at: a round begins after its start. */
     enum scan_reason next_start_reason;
     uint64_t began_ms, ended_ms;
-    uint64_t database_ms;           /* With which it began. */
-    bool records_gaps;              /* Likewise. */
-    size_t left_out[SCAN_REASON_N]; /* So far. */
+    uint64_t database_ms;                              /* With which it began. */
+    bool records_gaps;                                 /* Likewise. */
+    size_t left_out[SCAN_REASON_N], upgrades_left_out; /* So far. */
 };
 
 struct scan_scheduler {
@@ -44,6 +44,8 @@ struct scan_scheduler {
     /* Images for which the last survey had no room. One that several repositories or indexes have
      * counts several times. */
     size_t left_out[SCAN_REASON_N];
+    size_t upgrades_left_out; /* Those among them whose results await the upgrade. */
+    unsigned level;           /* The cluster's, as last seen. */
     uint64_t opened_ms;
     uint64_t newest_seen_ms;     /* When a worker last had the scanner's newest database. */
     uint64_t lists_from_ms;      /* The scanner's, as last seen. */
@@ -108,6 +110,7 @@ void scan_scheduler_done(const struct scheduler_view *view, const struct digest 
 
 struct scan_totals {
     uint64_t waiting, running, failed;
+    uint64_t upgrades;        /* The part of the first two whose results await the upgrade. */
     uint64_t oldest_ms;       /* Since when the longest wait has lasted; 0: nothing waits. */
     uint64_t absent_since_ms; /* As in struct scan_place (queue.h). */
     size_t n_able;            /* Workers that are present, and have a database. */

@@ -17,14 +17,16 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
-#include "promotion/releases/build_name.h"
+#include "promotion/releases/migrations/build_name.h"
 #include "promotion/releases/release_tags.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/origins.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
@@ -346,11 +348,18 @@ static bool has_name(const struct taking *taking, const struct promotion_request
                      struct bytes target)
 {
     struct promotion_item planned = {.source = item->source, .target = target, .root = item->root};
+    struct catalog_txn *txn = taking->context->txn;
+    bool has_one = false;
 
     for (; planned.n_tags < item->n_tags; planned.n_tags++) {
-        planned.tags[planned.n_tags].name = item->tags[planned.n_tags];
+        struct bytes tag = item->tags[planned.n_tags];
+
+        planned.tags[planned.n_tags].name = tag;
+        has_one |= tag_is_exact(tag) || tag_first_digit(tag) < tag.size;
     }
-    return build_name_of(taking->context->txn, taking->stage, &planned).tag.size > 0;
+    return catalog_level(txn) >= LEVEL_12
+               ? has_one
+               : build_name_of(txn, taking->stage, &planned).tag.size > 0;
 }
 
 /* Suppose that the stage has refused or rolled back an image, which now gets a new name. Its job
@@ -430,8 +439,9 @@ static void take_triggers(struct taking *taking, bool are_tags, take_function ta
 }
 
 /* The user who pushed the image or requested the promotion that brought it, so that people cannot
- * approve their own changes. Returns a copy, since tables change before the record is written. */
-static struct bytes find_requester(struct taking *taking)
+ * approve their own changes. Returns a copy, since tables change before the record is written. It
+ * appends the origin of that promotion to origin. */
+static struct bytes find_requester(struct taking *taking, struct buffer *origin)
 {
     const struct promotion_request_item *item = &taking->request.items[0];
     struct catalog_txn *txn = taking->context->txn;
@@ -450,6 +460,7 @@ static struct bytes find_requester(struct taking *taking)
     }
     size = actor.size < ACTOR_MAX ? actor.size : ACTOR_MAX;
     memcpy(taking->requester, actor.data, size);
+    buffer_append(origin, promotion.origin);
     promotion_destroy(&promotion);
     return bytes_of(taking->requester, size);
 }
@@ -457,13 +468,18 @@ static struct bytes find_requester(struct taking *taking)
 static void open_promotion(struct taking *taking, struct outcome *outcome)
 {
     struct promotion_request *request = &taking->request;
-    struct automatic_opening opening = {.id = taking->id, .requester = find_requester(taking)};
+    struct automatic_opening opening = {.id = taking->id};
     struct reason why = {""};
+    struct buffer origin;
     enum error error;
 
+    buffer_init(&origin, ORIGIN_SIZE_MAX);
+    opening.requester = find_requester(taking, &origin);
+    opening.origin = buffer_view(&origin);
     snprintf(taking->reason, sizeof taking->reason, "new in %s", taking->stage->from->name);
     request->reason = bytes_of_string(taking->reason);
     error = automatic_open(taking->context, taking->pipeline, request, &opening, &why);
+    buffer_release(&origin);
     if (error != OK) {
         leave_out(taking, request->items[0].source,
                   request->items[0].n_tags > 0 ? request->items[0].tags[0] : BYTES_LITERAL(""),
@@ -496,7 +512,7 @@ static void take_change(struct taking *taking, struct outcome *outcome)
     taking->n_tags = count_tags(taking);
     take_triggers(taking, true, take_tag);
     take_triggers(taking, true, take_later_tag);
-    if (taking->stage->is_forward_only && taking->request.n_items > 0) {
+    if (stage_is_forward_only(txn, taking->stage) && taking->request.n_items > 0) {
         taking->channels = memory_alloc_array(taking->request.n_items * PROMOTION_TAGS_MAX,
                                               sizeof *taking->channels);
         take_triggers(taking, true, take_unmoved_channels);

@@ -3,12 +3,14 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/pack.h"
+#include "base/text/package_url.h"
 #include "promotion/changes/vote.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/audit/changes/exception_records.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/scans/exceptions.h"
@@ -16,6 +18,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #define CAPITALS_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define LETTERS_AND_DIGITS  CAPITALS_AND_DIGITS "abcdefghijklmnopqrstuvwxyz"
@@ -61,7 +64,7 @@ enum error exception_name_check(struct bytes name, struct reason *why)
     return OK;
 }
 
-enum error exception_check(const struct exception_record *exception, struct reason *why)
+static enum error check_settings(const struct exception_record *exception, struct reason *why)
 {
     if (!is_text(exception->vulnerability, EXCEPTION_TEXT_MAX) ||
         !has_only(exception->vulnerability, CAPITALS_AND_DIGITS "-_.:")) {
@@ -75,7 +78,8 @@ enum error exception_check(const struct exception_record *exception, struct reas
         return fail(why, ERROR_INVALID, "repositories must be a pattern, such as prod/shop/web");
     }
     if (exception->package.size > 0 && !is_text(exception->package, EXCEPTION_TEXT_MAX)) {
-        return fail(why, ERROR_INVALID, "package must be a package name of at most %u bytes",
+        return fail(why, ERROR_INVALID,
+                    "package must be a name or a package URL of at most %u bytes",
                     EXCEPTION_TEXT_MAX);
     }
     if (!is_text(exception->reason, EXCEPTION_REASON_MAX)) {
@@ -88,6 +92,47 @@ enum error exception_check(const struct exception_record *exception, struct reas
                     "2099-01-31T18:00:00Z");
     }
     return OK;
+}
+
+static bool is_package_url(struct bytes package)
+{
+    return package.size >= 4 && strncasecmp((const char *)package.data, "pkg:", 4) == 0;
+}
+
+/* A package URL that cannot be read would silently cover nothing. */
+static enum error check_package_url(struct bytes package, struct reason *why)
+{
+    char text[EXCEPTION_TEXT_MAX + 1];
+    struct package_url url;
+
+    snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(package));
+    if (is_package_url(package) && !package_url_read_normal(text, &url)) {
+        return fail(why, ERROR_INVALID,
+                    "package begins with pkg:, but is not a package URL such as pkg:npm/lodash");
+    }
+    return OK;
+}
+
+enum error exception_check(const struct exception_record *exception, struct reason *why)
+{
+    enum error error = check_settings(exception, why);
+
+    return error == OK ? check_package_url(exception->package, why) : error;
+}
+
+enum error exception_level_check(struct catalog_txn *txn, const struct exception_record *exception,
+                                 struct reason *why)
+{
+    struct exception_record stored;
+
+    if (catalog_level(txn) >= LEVEL_12 || !is_package_url(exception->package) ||
+        (catalog_exception(txn, exception->name, &stored) == OK &&
+         bytes_equal(stored.package, exception->package))) {
+        return OK;
+    }
+    return fail(why, ERROR_UNSUPPORTED,
+                "an exception by package URL requires version 0.12 on every node: finish the "
+                "upgrade, or use the package's name");
 }
 
 bool exception_reaches(struct bytes glob, const struct pipeline *pipeline)
@@ -158,7 +203,7 @@ bool exception_put_read(struct bytes body, struct exception_record *out, struct 
     out->reason = unpack_string(&in, SIZE_MAX);
     out->until_ms = unpack_uint(&in);
     if (body_check(&in, outcome)) {
-        outcome->error = exception_check(out, &outcome->why);
+        outcome->error = check_settings(out, &outcome->why);
     }
     return outcome->error == OK;
 }
@@ -224,6 +269,12 @@ void exception_put_apply(const struct command_context *context, struct bytes bod
     bool exists, is_expired;
 
     if (!exception_put_read(body, &after, outcome)) {
+        return;
+    }
+    if (catalog_level(context->txn) >= LEVEL_12) {
+        outcome->error = check_package_url(after.package, &outcome->why);
+    }
+    if (outcome->error != OK) {
         return;
     }
     exists = catalog_exception(context->txn, after.name, &before) == OK;

@@ -34,6 +34,10 @@ enum error exception_check(const struct exception_record *exception, struct reas
 /* Returns ERROR_INVALID with a sentence if the exception has expired at now_ms. */
 enum error exception_time_check(const struct exception_record *exception, uint64_t now_ms,
                                 struct reason *why);
+/* Returns ERROR_UNSUPPORTED with a sentence for a new package URL below LEVEL_12, where gates would
+ * take it for a name. Only the API asks: apply accepts it there, as the last release did. */
+enum error exception_level_check(struct catalog_txn *txn, const struct exception_record *exception,
+                                 struct reason *why);
 /* Can the glob match a repository of any stage of the pipeline? */
 bool exception_reaches(struct bytes glob, const struct pipeline *pipeline);
 

@@ -8,10 +8,12 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "promotion/changes/vote.h"
+#include "promotion/evaluation/evidence_wanted.h"
 #include "promotion/evaluation/link.h"
 #include "promotion/evaluation/storage.h"
 #include "promotion/gates/gates.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/plans/plan.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy_change.h"
@@ -20,6 +22,7 @@
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/revisions.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/rules.h"
@@ -173,9 +176,10 @@ static enum error add_item(struct import *import, const struct import_tag *tag, 
                                     .tags = {{.name = bytes_of_string(tag->name)}},
                                     .n_tags = 1,
                                     .closure = closure};
-    return replays_below(txn, LEVEL_7) ? OK
-                                       : closure_check_images(txn, item->source, item->target,
-                                                              &item->root, &closure, NULL, why);
+    return replays_below(txn, LEVEL_7)
+               ? OK
+               : closure_check_images(txn, item->source, item->target, &item->root, &item->closure,
+                                      NULL, why);
 }
 
 /* Each tag with its digest; from LEVEL_7 on with its closure, too: all that enters. */
@@ -296,13 +300,18 @@ static void save(struct import *import)
 static enum error check_content(struct import *import, struct reason *why)
 {
     struct gate_outcome check = {.result = GATE_PASS, .code = ""};
+    char text[sizeof why->text];
 
     if (replays_below(import->context->txn, LEVEL_8)) {
         return OK;
     }
     storage_check(import->context->txn, &import->record, &check);
-    return check.result == GATE_FAIL ? fail(why, ERROR_CONFLICT, "%s; %s", check.text, check.next)
-                                     : OK;
+    if (check.result != GATE_FAIL) {
+        return OK;
+    }
+    message_append_written(check.text, sizeof check.text, check.next);
+    return fail(why, ERROR_CONFLICT, "%s",
+                sentence_write(bytes_of_string(check.text), text, sizeof text));
 }
 
 /* Everything that can refuse the import, so that nobody votes on one that cannot happen. */
@@ -312,6 +321,7 @@ static enum error prepare(struct import *import, struct reason *why)
     enum error error = plan(import, why);
 
     error = error != OK ? error : check_content(import, why);
+    error = error != OK ? error : plan_check_read(&import->record, why);
     return error != OK
                ? error
                : stage_admit(context->txn, import->stage, &import->record, context->now_ms, why);
@@ -401,4 +411,18 @@ json_t *import_view(struct catalog_txn *txn, struct bytes body, const struct dig
     }
     import_release(&import);
     return json_pack("{s:o, s:o}", "from", json_of_text(import.source), "tags", tags);
+}
+
+void import_find_unread(struct catalog_txn *txn, struct bytes source, struct bytes target,
+                        struct evidence_wanted *out)
+{
+    struct import import = {
+        .context = &(struct command_context){.txn = txn}, .source = source, .target = target};
+    struct reason why;
+
+    *out = (struct evidence_wanted){};
+    if (plan(&import, &why) == OK) {
+        evidence_wanted_find_layers(txn, &import.record, out);
+    }
+    import_release(&import);
 }

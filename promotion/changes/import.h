@@ -13,6 +13,7 @@ struct catalog_txn;
 struct command_context;
 struct command_id;
 struct digest;
+struct evidence_wanted;
 struct outcome;
 
 constexpr unsigned IMPORT_TAGS_MAX = 10000;
@@ -24,6 +25,10 @@ constexpr unsigned IMPORT_TAGS_MAX = 10000;
  * (promotion/evaluation/link.h). */
 void command_stage_import(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes promotion, struct bytes source, struct bytes target);
+/* Find the layers of attachments that a node has to read before that command can succeed. There are
+ * none if it would fail for another reason. Always release the result. */
+void import_find_unread(struct catalog_txn *txn, struct bytes source, struct bytes target,
+                        struct evidence_wanted *out);
 
 /* Apply the body of that command if its vote passes. approved: as in struct pending_change. */
 void import_apply(const struct command_context *context, struct bytes body,

@@ -13,6 +13,7 @@
 #include "promotion/changes/stage_rename.h"
 #include "promotion/changes/vote.h"
 #include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_people.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
@@ -20,6 +21,7 @@
 #include "promotion/policy/policy_change.h"
 #include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/apply.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -68,6 +70,7 @@ static void put_in_force(const struct putting *putting, const struct policy_chan
     digest_format(&putting->pipeline->revision, now);
     automatic_begin(context, putting->pipeline);
     number = policy_save(context, putting->pipeline);
+    pipeline_people_retain(context->txn, putting->pipeline);
     stage_rename_apply(context, putting->pipeline, number);
     stage_receipts_configure(context, putting->name, putting->pipeline);
     policy_change_drop(context->txn, putting->name);
@@ -97,19 +100,19 @@ static void agree(const struct putting *putting, const struct pipeline *in_force
                   struct policy_change *change, const char *kind)
 {
     const struct command_context *context = putting->context;
-    unsigned given;
+    unsigned given, wanted = policy_change_quorum(context->txn, in_force);
 
     if (!policy_change_agree(context, change, putting->outcome)) {
         return;
     }
     given = policy_change_count(context->txn, change, &in_force->changes);
-    if (given >= in_force->changes.min) {
+    if (given >= wanted) {
         put_in_force(putting, change);
         return;
     }
     policy_change_save(context->txn, putting->name, change);
     audit_change(putting, kind);
-    answer(putting, putting->before.number, given, in_force->changes.min);
+    answer(putting, putting->before.number, given, wanted);
 }
 
 /* Everyone who may put a document may propose it. Whether an agreement counts is decided later,
@@ -242,10 +245,13 @@ static enum error check_say(const struct putting *putting, const struct policy_c
     if (error == OK &&
         (!approvers_include(txn, &(*in_force)->changes, actor) || catalog_is_robot(txn, actor)) &&
         (is_approval || !bytes_equal(actor, change->author))) {
-        return fail(why, ERROR_NOT_ELIGIBLE,
-                    "%.*s cannot approve or reject changes to pipeline %.*s: its \"changes\" "
-                    "setting lists who can",
-                    BYTES_ARG(actor), BYTES_ARG(putting->name));
+        error = fail(why, ERROR_NOT_ELIGIBLE,
+                     "%.*s cannot approve or reject changes to pipeline %.*s: its \"changes\" "
+                     "setting lists who can",
+                     BYTES_ARG(actor), BYTES_ARG(putting->name));
+        if (place_is_vacant(txn, putting->name, actor)) {
+            (void)people_explain_exclusion(txn, &(*in_force)->changes, actor, why);
+        }
     }
     if (error == OK && is_approval && policy_change_has_lapsed(txn, change)) {
         return fail(

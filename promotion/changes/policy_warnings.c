@@ -11,10 +11,45 @@
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
 
+#include <string.h>
+
 struct warnings {
     json_t *list;
     bool withdraws_receipts;
 };
+
+/* Omitted settings depend on the order of the stages, so a stage can lose protection although its
+ * own lines are unchanged. */
+static void warn_of_order(struct catalog_txn *txn, const struct pipeline *pipeline, json_t *list)
+{
+    const json_t *stages = json_object_get(pipeline->document, "stages");
+    struct pipeline *stored;
+
+    if (policy_load(txn, bytes_of_string(pipeline->name), &stored, NULL) != OK) {
+        return;
+    }
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *now = &pipeline->stages[i];
+        const struct stage *before = pipeline_stage(stored, bytes_of_string(now->name));
+        const json_t *stated = json_array_get(stages, i);
+
+        if (before == NULL || !before->is_promotion_only ||
+            json_object_get(stated, "from") != NULL) {
+            continue;
+        }
+        if (!now->is_promotion_only && json_object_get(stated, "write") == NULL) {
+            json_array_append_new(
+                list, json_sprintf("stage %s will accept pushes, because it is now the first stage",
+                                   now->name));
+        } else if (now->is_promotion_only && strcmp(now->from->name, before->from->name) != 0) {
+            json_array_append_new(
+                list, json_sprintf(
+                          "stage %s will take images from %s instead of %s, because it has no from",
+                          now->name, now->from->name, before->from->name));
+        }
+    }
+    pipeline_release(stored);
+}
 
 static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct bytes document,
                              struct warnings *warnings)
@@ -32,6 +67,7 @@ static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct 
     warnings->withdraws_receipts |= json_array_size(warnings->list) > n_before;
     if (pipeline != NULL) {
         stage_rename_warn(txn, pipeline, warnings->list);
+        warn_of_order(txn, pipeline, warnings->list);
     }
     pipeline_release(pipeline);
 }

@@ -6,8 +6,8 @@
 #include <jansson.h>
 
 /* Warnings for changes of pipelines: about receipts that are withdrawn, and about stages that are
- * renamed or removed. They are made from the state before the change, so they also hold for a
- * change that waits for a vote.
+ * renamed, removed or reordered. They are made from the state before the change, so they also hold
+ * for a change that waits for a vote.
  *
  * Each function returns a list of sentences, which the caller owns, or NULL if there are none. */
 

@@ -199,16 +199,15 @@ static void count_in(struct tally *tally, const struct pipeline *pipeline, uint6
 {
     struct policy_change *change = tally->change;
     unsigned given = policy_change_count(tally->txn, change, &pipeline->changes);
+    unsigned wanted = policy_change_quorum(tally->txn, pipeline);
 
     pack_text(&tally->pipelines, pipeline->name);
     if (change->time_ms + pipeline->changes_ms < change->until_ms) {
         change->until_ms = change->time_ms + pipeline->changes_ms;
     }
-    if (given < pipeline->changes.min && tally->result.wanted == 0) {
-        tally->result = (struct policy_result){.number = number,
-                                               .revision = change->revision,
-                                               .given = given,
-                                               .wanted = pipeline->changes.min};
+    if (given < wanted && tally->result.wanted == 0) {
+        tally->result = (struct policy_result){
+            .number = number, .revision = change->revision, .given = given, .wanted = wanted};
         snprintf(tally->result.pipeline, sizeof tally->result.pipeline, "%s", pipeline->name);
     }
 }

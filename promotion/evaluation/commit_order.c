@@ -4,7 +4,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/item_tags.h"
-#include "promotion/releases/succession.h"
+#include "promotion/releases/objection.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/replay.h"
@@ -87,7 +87,7 @@ static bool has_higher_version(const struct order *order, const struct promotion
     for (size_t i = 0; i < a->n_items; i++) {
         for (size_t k = 0; k < b->n_items; k++) {
             if (items_compete(&a->items[i], &b->items[k])) {
-                int sign = succession_compare(order->txn, order->stage, &a->items[i], &b->items[k]);
+                int sign = items_compare(order->txn, order->stage, &a->items[i], &b->items[k]);
 
                 has_higher |= sign > 0;
                 has_lower |= sign < 0;

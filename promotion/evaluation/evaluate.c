@@ -23,11 +23,12 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/promotion.h"
-#include "promotion/releases/rollback_rest.h"
+#include "promotion/releases/migrations/rollback_rest.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/walk_budget.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
@@ -50,7 +51,6 @@ static void check_tags(struct catalog_txn *txn, const struct promotion *promotio
                        struct evaluation *evaluation)
 {
     struct gate_outcome *out = add_outcome(evaluation, "tags");
-    char now[DIGEST_TEXT_MAX] = "absent", expected[DIGEST_TEXT_MAX] = "absent";
     size_t i, k, n = 0;
 
     for (i = 0; i < promotion_size(promotion); i++) {
@@ -65,26 +65,18 @@ static void check_tags(struct catalog_txn *txn, const struct promotion *promotio
                          : tag->expect.algorithm == 0) {
                 continue;
             }
-            if (is_there) {
-                digest_format(&record.digest, now);
-            }
-            if (tag->expect.algorithm != 0) {
-                digest_format(&tag->expect, expected);
-            }
-            out->result = GATE_FAIL;
-            out->code = "TAG_MOVED";
+            gate_fail(out, "TAG_MOVED",
+                      MESSAGE(!is_there                    ? SAY_TAG_DELETED
+                              : tag->expect.algorithm == 0 ? SAY_TAG_CREATED
+                                                           : SAY_TAG_MOVED,
+                              item->target, tag->name, &record.digest, &tag->expect),
+                      MESSAGE(FIX_TAG_MOVED));
             gate_is_about(out, promotion, item);
-            snprintf(out->text, sizeof out->text, "%.*s:%.*s is %.19s now, not %.19s as planned",
-                     BYTES_ARG(item->target), BYTES_ARG(tag->name), now, expected);
-            snprintf(
-                out->next, sizeof out->next,
-                "look at what is there now, and ask for a new promotion if it is still wanted");
             evaluation->result = EVALUATION_MOVED;
             return;
         }
     }
-    snprintf(out->text, sizeof out->text, "%zu %s as the plan expects", n,
-             gate_words(txn, promotion, n, "tag is", "tags are"));
+    gate_say(out, MESSAGE(SAY_TAGS_UNCHANGED, n));
 }
 
 static void check_releases(struct catalog_txn *txn, const struct stage *stage,
@@ -97,7 +89,7 @@ static void check_releases(struct catalog_txn *txn, const struct stage *stage,
     if (evaluation->result == EVALUATION_MOVED) {
         return;
     }
-    if (release_check_fails(txn, promotion, out) ||
+    if (release_check_fails(txn, stage, promotion, out) ||
         overtaken_check_fails(txn, stage, promotion, now_ms, out)) {
         evaluation->n_gates++;
         evaluation->result = EVALUATION_MOVED;
@@ -106,7 +98,8 @@ static void check_releases(struct catalog_txn *txn, const struct stage *stage,
     }
 }
 
-/* If nobody can override a refusal, an old job leaves nothing behind that waits. */
+/* If nobody can override a refusal, an old job leaves nothing behind that waits. Neither does a
+ * request that has lost its tag to another one while it waited. */
 static void check_history(struct catalog_txn *txn, const struct stage *stage,
                           const struct promotion *promotion, uint64_t now_ms,
                           struct evaluation *evaluation)
@@ -120,7 +113,8 @@ static void check_history(struct catalog_txn *txn, const struct stage *stage,
     }
     evaluation->n_gates++;
     override_decide(txn, stage, &as_gate, promotion, now_ms, out);
-    if (out->result == GATE_FAIL && stage->override.min == 0) {
+    if (out->result == GATE_FAIL && (stage->override.min == 0 || (catalog_level(txn) >= LEVEL_12 &&
+                                                                  evaluation->has_new_items))) {
         evaluation->result = EVALUATION_MOVED;
     }
 }
@@ -130,42 +124,36 @@ static void check_history(struct catalog_txn *txn, const struct stage *stage,
 static void check_tag_rules(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion *promotion, struct evaluation *evaluation)
 {
-    struct gate_outcome *out;
     const char *code = "";
     struct reason why = {""};
 
     if (stage_tags_check(txn, stage, promotion, &code, &why) == OK) {
         return;
     }
-    out = add_outcome(evaluation, "tag-rules");
-    out->result = GATE_FAIL;
-    out->code = code;
-    snprintf(out->text, sizeof out->text, "%s", why.text);
-    snprintf(out->next, sizeof out->next,
-             "cancel this, and ask for a new promotion with another tag");
+    gate_fail(add_outcome(evaluation, "tag-rules"), code, MESSAGE(SAY_ERROR, why.text),
+              MESSAGE(FIX_OTHER_TAG));
 }
 
 static void check_attachments(struct catalog_txn *txn, const struct promotion *promotion,
                               uint64_t now_ms, struct evaluation *evaluation)
 {
     struct attachment_merge merge;
-    struct gate_outcome *out;
     struct reason why;
 
+    if (plan_count_unread(promotion) > 0) {
+        gate_wait(add_outcome(evaluation, "attachments"), "ATTACHMENT_UNREAD",
+                  MESSAGE(SAY_ATTACHMENTS_UNREAD), MESSAGE(FIX_WAIT_A_MOMENT));
+        return;
+    }
     if (!merge_find(txn, promotion, &merge)) {
         return;
     }
-    out = add_outcome(evaluation, "attachments");
-    out->result = GATE_PENDING;
-    out->code = "ATTACHMENT_CONFLICT";
     evaluation->has_work = true;
-    snprintf(out->text, sizeof out->text,
-             "%.*s and %.*s each have attachments under %.*s that the other lacks",
-             BYTES_ARG(merge.source), BYTES_ARG(merge.target), BYTES_ARG(merge.tag));
-    snprintf(out->next, sizeof out->next, "%.*s", (int)sizeof out->next - 1,
-             merge_admit(txn, promotion, &merge, now_ms, &why) == OK
-                 ? "the leader merges them by itself, so that nothing is lost"
-                 : why.text);
+    gate_wait(add_outcome(evaluation, "attachments"), "ATTACHMENT_CONFLICT",
+              MESSAGE(SAY_ATTACHMENTS_DIFFER, merge.source, merge.target, merge.tag),
+              merge_admit(txn, promotion, &merge, now_ms, &why) == OK
+                  ? MESSAGE(FIX_MERGED_AUTOMATICALLY)
+                  : MESSAGE(SAY_ERROR, why.text));
 }
 
 static void check_holds(struct catalog_txn *txn, const struct stage *stage,
@@ -200,15 +188,14 @@ static const char *deciding_code(const struct evaluation *evaluation)
     return code;
 }
 
-static void conclude(struct catalog_txn *txn, struct evaluation *evaluation)
+static void conclude(struct evaluation *evaluation)
 {
     bool is_blocked = false, is_waiting = false, is_approval = false;
     size_t i;
 
     for (i = 0; i < evaluation->n_gates; i++) {
-        struct gate_outcome *gate = &evaluation->gates[i];
+        const struct gate_outcome *gate = &evaluation->gates[i];
 
-        gate_finish(txn, gate);
         is_blocked = is_blocked || gate->result == GATE_FAIL;
         is_approval = is_approval || (gate->result == GATE_PENDING && gate->is_for_people);
         is_waiting = is_waiting || gate->result == GATE_PENDING;
@@ -220,6 +207,14 @@ static void conclude(struct catalog_txn *txn, struct evaluation *evaluation)
                              : is_waiting  ? EVALUATION_WAITING
                                            : EVALUATION_READY;
     }
+}
+
+/* A gate about evidence waits only for the registry's own work. But a gate "any" may wait for
+ * another part while its evidence is missing. */
+static bool lacks_evidence(const struct gate *gate, const struct gate_outcome *outcome)
+{
+    return gate_is_about_evidence(gate) &&
+           (outcome->result == GATE_FAIL || (outcome->result == GATE_PENDING && gate->n_parts > 0));
 }
 
 static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
@@ -241,7 +236,7 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
     evaluation->n_gates +=
         source_check(txn, stage, promotion, &evaluation->gates[evaluation->n_gates]);
     for (i = 0; i < stage->n_gates; i++) {
-        if (!gate_applies(stage, &stage->gates[i], promotion)) {
+        if (!gate_applies(txn, stage, &stage->gates[i], promotion)) {
             continue;
         }
         CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
@@ -249,22 +244,13 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
         gate_decide(txn, stage, &stage->gates[i], promotion, now_ms,
                     &evaluation->gates[evaluation->n_gates]);
         override_decide(txn, stage, &stage->gates[i], promotion, now_ms,
-                        &evaluation->gates[evaluation->n_gates++]);
+                        &evaluation->gates[evaluation->n_gates]);
+        evaluation->lacks_evidence |=
+            lacks_evidence(&stage->gates[i], &evaluation->gates[evaluation->n_gates++]);
     }
     evaluation->has_work =
         evaluation->has_work ||
         (promotion->id.size > 0 && webhook_wanted(txn, stage, promotion, now_ms, NULL, NULL));
-}
-
-static void plan_outcome(struct evaluation *evaluation, enum gate_result result, const char *code,
-                         const char *text, const char *next)
-{
-    struct gate_outcome *out = add_outcome(evaluation, "plan");
-
-    out->result = result;
-    out->code = code;
-    snprintf(out->text, sizeof out->text, "%s", text);
-    snprintf(out->next, sizeof out->next, "%s", next);
 }
 
 /* What the checks found in walks that stopped short means nothing, and must not lead to a command
@@ -279,8 +265,8 @@ static void end_budget(struct catalog_txn *txn, struct walk_budget outer,
     }
     (void)walk_budget_fail(&why);
     *evaluation = (struct evaluation){.result = EVALUATION_READY, .code = ""};
-    plan_outcome(evaluation, GATE_FAIL, "PLAN_IMPOSSIBLE", why.text,
-                 "if a list shows this, use caisson why; otherwise split the promotion");
+    gate_fail(add_outcome(evaluation, "plan"), "PLAN_IMPOSSIBLE", MESSAGE(SAY_ERROR, why.text),
+              MESSAGE(FIX_PLAN_TOO_LARGE));
 }
 
 void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
@@ -291,10 +277,11 @@ void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
     *out = (struct evaluation){.result = EVALUATION_READY, .code = ""};
     run_checks(txn, pipeline, promotion, now_ms, out);
     end_budget(txn, outer, out);
-    conclude(txn, out);
+    conclude(out);
 }
 
-/* The differences from the plan that people approved. change: from rollback_rest_find(). */
+/* The differences from the plan that people approved. change: why the items of a rollback differ
+ * below LEVEL_12. */
 static void compare_plans(const struct promotion *now, const struct digest *plan_hash,
                           const struct digest *policy, const char *change, struct evaluation *out)
 {
@@ -303,17 +290,16 @@ static void compare_plans(const struct promotion *now, const struct digest *plan
     }
     out->result = EVALUATION_CHANGED;
     if (!digest_equal(&now->policy_revision, policy)) {
-        plan_outcome(out, GATE_PENDING, "POLICY_CHANGED",
-                     "the pipeline was changed after this was planned",
-                     "it is planned again by itself; approvals have to be given again");
+        gate_wait(add_outcome(out, "plan"), "POLICY_CHANGED", MESSAGE(SAY_PIPELINE_CHANGED),
+                  MESSAGE(FIX_PLANNED_AGAIN));
     } else if (out->has_new_items) {
-        plan_outcome(out, GATE_PENDING, "RELEASE_CHANGED", change,
-                     "the rollback is planned again by itself; approvals have to be given again");
+        gate_wait(add_outcome(out, "plan"), "RELEASE_CHANGED",
+                  now->has_new_items ? MESSAGE(SAY_RELEASES_CHANGED) : MESSAGE(SAY_QUOTE, change),
+                  MESSAGE(promotion_is(now, KIND_ROLLBACK) ? FIX_ROLLBACK_PLANNED_AGAIN
+                                                           : FIX_PLANNED_AGAIN));
     } else {
-        plan_outcome(out, GATE_PENDING, "CLOSURE_CHANGED",
-                     "something was attached to the image after this was planned",
-                     "it is planned again by itself, with what came; approvals have to be given "
-                     "again");
+        gate_wait(add_outcome(out, "plan"), "CLOSURE_CHANGED", MESSAGE(SAY_ATTACHMENTS_CHANGED),
+                  MESSAGE(FIX_PLANNED_WITH_ATTACHMENTS));
     }
 }
 
@@ -326,33 +312,17 @@ static void lapse(struct catalog_txn *txn, const struct promotion *promotion,
 
     if (catalog_account_persists(txn, promotion->requester, promotion->created_ms) &&
         catalog_external_is_lost(txn, promotion->requester)) {
-        out->result = GATE_PENDING;
-        out->code = "REQUESTER_UNCONFIRMED";
-        snprintf(
-            out->text, sizeof out->text,
-            "the groups of %.*s, who asked for it, do not count while their directory is silent",
-            BYTES_ARG(promotion->requester));
-        snprintf(out->next, sizeof out->next,
-                 "it goes on when the directory answers; or somebody else requests it again");
+        gate_wait(out, "REQUESTER_UNCONFIRMED", MESSAGE(SAY_DIRECTORY_SILENT, promotion->requester),
+                  MESSAGE(FIX_DIRECTORY_SILENT));
         return;
     }
     if (catalog_external_has_lapsed(txn, promotion->requester, promotion->created_ms)) {
-        out->result = GATE_PENDING;
-        out->code = "REQUESTER_UNCONFIRMED";
-        snprintf(out->text, sizeof out->text,
-                 "the access of %.*s, who asked for it, has lapsed without a confirmation",
-                 BYTES_ARG(promotion->requester));
-        snprintf(out->next, sizeof out->next,
-                 "it goes on when they log in again; or somebody else requests it again");
+        gate_wait(out, "REQUESTER_UNCONFIRMED", MESSAGE(SAY_REQUESTER_LAPSED, promotion->requester),
+                  MESSAGE(FIX_REQUESTER_LAPSED));
         return;
     }
-    out->result = GATE_FAIL;
-    out->code = "REQUESTER_NOT_ELIGIBLE";
-    snprintf(out->text, sizeof out->text,
-             "%.*s, who asked for it, was removed or disabled, or lost the right to ask: somebody "
-             "who has that right can request it again",
-             BYTES_ARG(promotion->requester));
-    snprintf(out->next, sizeof out->next, "this request is cancelled in a moment");
+    gate_fail(out, "REQUESTER_NOT_ELIGIBLE", MESSAGE(SAY_REQUESTER_REMOVED, promotion->requester),
+              MESSAGE(FIX_CANCELLED));
     evaluation->result = EVALUATION_LAPSED;
 }
 
@@ -387,30 +357,25 @@ static void check_order(struct catalog_txn *txn, const struct stage *stage,
     char first[PROMOTION_ID_SIZE + 1];
     enum promotion_kind kind;
     struct gate_outcome *out;
+    bool is_rollback;
 
     if (!commit_order_find_first(txn, stage, promotion, is_ready, &moment, first)) {
         return;
     }
     out = add_outcome(evaluation, "order");
-    gate_refuse(out, GATE_PENDING, "NOT_FIRST");
-    if (!replays_below(txn, LEVEL_11) &&
-        promotion_read_kind(txn, bytes_of_string(first), &kind) == OK && kind == KIND_ROLLBACK) {
-        snprintf(out->text, sizeof out->text, "the rollback %s is ready too, and goes first",
-                 first);
-    } else {
-        snprintf(
-            out->text, sizeof out->text,
-            "other promotions that set the same tag are ready too, and promotion %s goes first",
-            first);
-    }
-    snprintf(out->next, sizeof out->next,
-             "wait a moment; if that promotion does not commit, see caisson why %s", first);
+    is_rollback = !replays_below(txn, LEVEL_11) &&
+                  promotion_read_kind(txn, bytes_of_string(first), &kind) == OK &&
+                  kind == KIND_ROLLBACK;
+    gate_wait(out, "NOT_FIRST",
+              MESSAGE(is_rollback ? SAY_ROLLBACK_FIRST : SAY_PROMOTION_FIRST, first),
+              MESSAGE(FIX_WAIT_FOR_FIRST, first));
     evaluation->result = EVALUATION_WAITING;
     evaluation->code = out->code;
     evaluation->gives_way = true;
 }
 
-/* Returns false if the promotion is a rollback that has nothing left to do. */
+/* Returns false if the promotion is a rollback that has nothing left to do, which ends it only
+ * below LEVEL_12. */
 static bool follow_changes(struct catalog_txn *txn, const struct pipeline *pipeline,
                            struct promotion *promotion, struct reason *change,
                            struct evaluation *evaluation)
@@ -418,18 +383,13 @@ static bool follow_changes(struct catalog_txn *txn, const struct pipeline *pipel
     const struct stage *stage = pipeline_stage(pipeline, promotion->to);
     enum rollback_rest rest = stage != NULL ? rollback_rest_find(txn, stage, promotion, change)
                                             : ROLLBACK_REST_ALL;
-    struct gate_outcome *out;
 
     evaluation->has_new_items = rest == ROLLBACK_REST_CHANGED;
     if (rest != ROLLBACK_REST_NONE) {
         return true;
     }
-    out = add_outcome(evaluation, "releases");
-    gate_refuse(out, GATE_FAIL, "RELEASE_CHANGED");
-    snprintf(out->text, sizeof out->text, "this rollback is no longer needed, because %s",
-             change->text);
-    snprintf(out->next, sizeof out->next, "see what the stage has now with caisson stage show %s",
-             stage->name);
+    gate_fail(add_outcome(evaluation, "releases"), "RELEASE_CHANGED",
+              MESSAGE(SAY_ROLLBACK_UNNEEDED, change->text), MESSAGE(FIX_SHOW_STAGE, stage->name));
     evaluation->result = EVALUATION_MOVED;
     return false;
 }
@@ -450,12 +410,12 @@ static void evaluate(struct catalog_txn *txn, struct promotion *promotion, uint6
     }
     if (promotion_has_lapsed(txn, promotion)) {
         lapse(txn, promotion, out);
-        conclude(txn, out);
+        conclude(out);
         return;
     }
     error = policy_load(txn, promotion->pipeline, &pipeline, &why);
     if (error == OK && !follow_changes(txn, pipeline, promotion, &change, out)) {
-        conclude(txn, out);
+        conclude(out);
         pipeline_release(pipeline);
         return;
     }
@@ -463,15 +423,18 @@ static void evaluate(struct catalog_txn *txn, struct promotion *promotion, uint6
     if (error == OK) {
         error = plan_again(txn, pipeline, promotion, &why);
     }
+    if (error == OK && promotion->has_new_items) {
+        out->has_new_items = true;
+    }
     if (error != OK) {
-        plan_outcome(out, GATE_FAIL, "PLAN_IMPOSSIBLE", why.text,
-                     "put it right, or cancel this promotion");
+        gate_fail(add_outcome(out, "plan"), "PLAN_IMPOSSIBLE", MESSAGE(SAY_ERROR, why.text),
+                  MESSAGE(FIX_PLAN_IMPOSSIBLE));
     } else {
         compare_plans(promotion, &plan_hash, &policy, change.text, out);
         run_checks(txn, pipeline, promotion, now_ms, out);
     }
     end_budget(txn, outer, out);
-    conclude(txn, out);
+    conclude(out);
     storage_conclude(txn, promotion, out);
     if (out->result == EVALUATION_READY && !is_alone) {
         check_order(txn, pipeline_stage(pipeline, promotion->to), promotion, now_ms, out);

@@ -37,6 +37,8 @@ struct evaluation {
     size_t n_gates;
     /* A gate reads evidence, even if it only warns: promotion/evaluation/evidence_wanted.h. */
     bool asks_for_evidence;
+    /* Such a gate stops the promotion, and an attachment may change that. */
+    bool lacks_evidence;
     /* The leader has to act outside the log: call a webhook or merge attachments. */
     bool has_work;
     /* Only evaluate_stored() sets the remaining fields. */

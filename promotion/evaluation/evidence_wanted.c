@@ -1,18 +1,18 @@
 #include "promotion/evaluation/evidence_wanted.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "promotion/evaluation/evaluate.h"
-#include "promotion/evaluation/regate.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/gates.h"
 #include "promotion/gates/scan_judge.h"
-#include "promotion/gates/vulnerabilities.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/plans/plan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/finding_records.h"
 #include "promotion/record/findings.h"
@@ -21,7 +21,6 @@
 #include "promotion/record/subcharts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scans.h"
-#include "store/catalog/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,10 +32,18 @@ struct search {
     const struct digest *trust;
     uint64_t now_ms;
     struct evidence_wanted *out;
-    size_t max; /* The room for tasks in out. */
-    evidence_task_filter filter;
-    void *data;
 };
+
+/* Returns a new task of all zeros. There must be room. */
+static struct evidence_task *add_task(struct evidence_wanted *wanted)
+{
+    PRE(wanted->n < EVIDENCE_TASKS_MAX);
+    if (wanted->tasks == NULL) {
+        wanted->tasks = memory_alloc_array(EVIDENCE_TASKS_MAX, sizeof *wanted->tasks);
+    }
+    wanted->tasks[wanted->n] = (struct evidence_task){};
+    return &wanted->tasks[wanted->n++];
+}
 
 static bool is_listed(const struct evidence_wanted *wanted, const struct digest *subject,
                       const struct digest *evidence)
@@ -57,18 +64,19 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     struct findings findings;
     size_t i;
 
-    if (out->n == search->max || image_is_attestation(manifest)) {
+    if (out->n == EVIDENCE_TASKS_MAX || image_is_attestation(manifest)) {
         return;
     }
     findings_load(search->txn, search->repository, manifest->digest, manifest->index, search->trust,
                   search->now_ms, &findings);
     findings_await_others(search->txn, manifest->digest, search->trust, search->now_ms, &findings);
-    for (i = 0; i < findings.n_unverified && out->n < search->max; i++) {
-        struct evidence_task *task = &out->tasks[out->n];
+    for (i = 0; i < findings.n_unverified && out->n < EVIDENCE_TASKS_MAX; i++) {
+        struct evidence_task *task;
 
         if (is_listed(out, manifest->digest, &findings.unverified[i])) {
             continue;
         }
+        task = add_task(out);
         snprintf(task->repository, sizeof task->repository, "%.*s",
                  BYTES_ARG(findings_repository_of(&findings, i)));
         snprintf(task->subject_media_type, sizeof task->subject_media_type, "%.*s",
@@ -76,7 +84,6 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
         task->subject = *manifest->digest;
         task->subject_size = manifest->record->size;
         task->evidence = findings.unverified[i];
-        out->n += search->filter == NULL || search->filter(search->data, search->trust, task);
     }
     findings_release(&findings);
 }
@@ -85,16 +92,33 @@ static void visit_chart(void *data, const struct image_manifest *manifest)
 {
     const struct search *search = data;
     struct evidence_wanted *out = search->out;
-    struct evidence_task *task = &out->tasks[out->n];
     struct bytes unused;
 
-    if (out->n < search->max && subcharts_is_chart(manifest) &&
+    if (out->n < EVIDENCE_TASKS_MAX && subcharts_is_chart(manifest) &&
         !is_listed(out, manifest->digest, manifest->digest) &&
         !subcharts_find(search->txn, manifest, search->now_ms, &unused)) {
+        struct evidence_task *task = add_task(out);
+
         snprintf(task->repository, sizeof task->repository, "%.*s", BYTES_ARG(search->repository));
         task->subject = task->evidence = *manifest->digest;
         task->is_chart = true;
-        out->n++;
+    }
+}
+
+static void add_layers(const struct promotion_item *item, struct evidence_wanted *out)
+{
+    for (size_t i = 0; i < item->closure.n && out->n < EVIDENCE_TASKS_MAX; i++) {
+        const struct closure_entry *layer = &item->closure.entries[i];
+
+        if (layer->is_unread && !is_listed(out, &layer->digest, &layer->digest)) {
+            struct evidence_task *task = add_task(out);
+
+            *task = (struct evidence_task){.subject = layer->digest,
+                                           .evidence = layer->digest,
+                                           .subject_size = layer->size,
+                                           .is_layer = true};
+            snprintf(task->repository, sizeof task->repository, BYTES_FMT, BYTES_ARG(item->source));
+        }
     }
 }
 
@@ -110,36 +134,60 @@ static bool may_judge_charts(const struct evaluation *evaluation)
     return false;
 }
 
-static void add_question(void *data, const struct scan_record *row, json_t *question,
-                         const struct digest *digest)
+/* Asking for excerpts means deciding the gates once more. One that passes has all that it needs. */
+static bool may_lack_excerpts(const struct evaluation *evaluation)
 {
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        const struct gate_outcome *gate = &evaluation->gates[i];
+
+        if ((strcmp(gate->type, gate_kind_vulnerabilities.name) == 0 &&
+             (gate->result != GATE_PASS || gate->code[0] != '\0')) ||
+            strcmp(gate->type, gate_kind_any.name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_question(const struct evidence_wanted *wanted, const struct scan_question *question)
+{
+    for (size_t i = 0; i < wanted->n; i++) {
+        if (digest_equal(&wanted->tasks[i].question_digest, &question->digest) &&
+            digest_equal(&wanted->tasks[i].evidence, &question->report)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Many images may have the same report, but below LEVEL_12 each row needs its own excerpt. */
+static void add_question(void *data, const struct scan_question *question)
+{
+    const struct scan_record *row = question->row;
     struct evidence_wanted *out = data;
     struct evidence_task *task;
 
-    if (out->n == EVIDENCE_TASKS_MAX) {
+    if (out->n == EVIDENCE_TASKS_MAX || (row == NULL && has_question(out, question))) {
         return;
     }
-    if (out->tasks == NULL) {
-        out->tasks = memory_zero_array(EVIDENCE_TASKS_MAX, sizeof *out->tasks);
+    task = add_task(out);
+    task->evidence = question->report;
+    task->question = json_incref(question->text);
+    task->question_digest = question->digest;
+    if (row != NULL) {
+        task->subject = row->digest;
+        snprintf(task->scanner, sizeof task->scanner, BYTES_FMT, BYTES_ARG(row->scanner));
     }
-    task = &out->tasks[out->n++];
-    task->subject = row->digest;
-    task->evidence = row->result.findings;
-    task->question = json_incref(question);
-    task->question_digest = *digest;
-    snprintf(task->scanner, sizeof task->scanner, BYTES_FMT, BYTES_ARG(row->scanner));
 }
 
 static void ask_gate(struct gate_input *input, const struct gate *gate)
 {
-    const struct vulnerabilities_settings *settings =
-        gate->kind == &gate_kind_vulnerabilities ? gate->settings : NULL;
     struct gate_outcome unused;
 
     for (size_t i = 0; i < gate->n_parts; i++) {
         ask_gate(input, &gate->parts[i]);
     }
-    if (settings != NULL && settings->n_registry > 0) {
+    if (gate->kind == &gate_kind_vulnerabilities) {
         input->gate = gate;
         gate_answer(input, &unused);
     }
@@ -155,7 +203,7 @@ void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline
         .txn = txn, .stage = stage, .promotion = promotion, .now_ms = now_ms, .asker = &asker};
 
     for (size_t i = 0; stage != NULL && i < stage->n_gates; i++) {
-        if (gate_applies(stage, &stage->gates[i], promotion)) {
+        if (gate_applies(txn, stage, &stage->gates[i], promotion)) {
             ask_gate(&input, &stage->gates[i]);
         }
     }
@@ -165,25 +213,27 @@ static void find(struct catalog_txn *txn, const struct promotion *promotion,
                  const struct evaluation *evaluation, uint64_t now_ms, bool takes_all,
                  struct evidence_wanted *out)
 {
-    bool has_scans = evaluation->asks_for_evidence && table_count(txn, TABLE_SCANS) > 0;
+    bool takes_excerpts = evaluation->asks_for_evidence && may_lack_excerpts(evaluation);
     bool takes_attached = takes_all && evaluation->asks_for_evidence;
     bool takes_charts = takes_all && may_judge_charts(evaluation);
+    bool takes_layers = takes_all && plan_count_unread(promotion) > 0;
     size_t i;
 
     *out = (struct evidence_wanted){};
-    if ((!takes_attached && !takes_charts && !has_scans) ||
+    if ((!takes_attached && !takes_charts && !takes_layers && !takes_excerpts) ||
         policy_load(txn, promotion->pipeline, &out->pipeline, NULL) != OK) {
         return;
     }
-    out->tasks = memory_zero_array(EVIDENCE_TASKS_MAX, sizeof *out->tasks);
     for (i = 0; i < promotion->n_items; i++) {
         struct search search = {.txn = txn,
                                 .repository = promotion->items[i].source,
                                 .trust = &out->pipeline->trust_revision,
                                 .now_ms = now_ms,
-                                .out = out,
-                                .max = EVIDENCE_TASKS_MAX};
+                                .out = out};
 
+        if (takes_layers) {
+            add_layers(&promotion->items[i], out);
+        }
         /* The gates report missing content. */
         if (takes_attached) {
             (void)image_walk(txn, search.repository, &promotion->items[i].root, visit_manifest,
@@ -194,7 +244,7 @@ static void find(struct catalog_txn *txn, const struct promotion *promotion,
                              &search);
         }
     }
-    if (has_scans) {
+    if (takes_excerpts) {
         evidence_wanted_add_excerpts(txn, out->pipeline, promotion, now_ms, out);
     }
     if (out->n == 0) {
@@ -209,6 +259,14 @@ void evidence_wanted_find(struct catalog_txn *txn, const struct promotion *promo
     find(txn, promotion, evaluation, now_ms, true, out);
 }
 
+void evidence_wanted_find_layers(struct catalog_txn *txn, const struct promotion *promotion,
+                                 struct evidence_wanted *out)
+{
+    static const struct evaluation without_gates;
+
+    find(txn, promotion, &without_gates, 0, true, out);
+}
+
 void evidence_wanted_find_excerpts(struct catalog_txn *txn, const struct promotion *promotion,
                                    const struct evaluation *evaluation, uint64_t now_ms,
                                    struct evidence_wanted *out)
@@ -216,27 +274,20 @@ void evidence_wanted_find_excerpts(struct catalog_txn *txn, const struct promoti
     find(txn, promotion, evaluation, now_ms, false, out);
 }
 
-bool evidence_wanted_find_due(const struct regate *image, evidence_task_filter filter, void *data,
-                              struct evidence_wanted *out)
+void evidence_wanted_add_due(struct catalog_txn *txn, struct bytes repository,
+                             const struct digest *image, const struct digest *trust,
+                             uint64_t now_ms, struct evidence_wanted *out)
 {
-    struct search search = {.txn = image->txn,
-                            .repository = image->repository,
-                            .trust = &image->stage->trust,
-                            .now_ms = image->now_ms + EVIDENCE_RENEWAL_MS,
-                            .out = out,
-                            .max = 1,
-                            .filter = filter,
-                            .data = data};
+    struct search search = {.txn = txn,
+                            .repository = repository,
+                            .trust = trust,
+                            .now_ms = now_ms + EVIDENCE_RENEWAL_MS,
+                            .out = out};
 
-    *out = (struct evidence_wanted){.tasks = memory_zero(sizeof *out->tasks)};
     /* Once a newer version has verified evidence, all records of this one are refused. */
-    if (finding_newest_verifier(image->txn) <= EVIDENCE_VERIFIER_REVISION) {
-        (void)image_walk(image->txn, image->repository, image->digest, visit_manifest, &search);
+    if (finding_newest_verifier(txn) <= EVIDENCE_VERIFIER_REVISION) {
+        (void)image_walk(txn, repository, image, visit_manifest, &search);
     }
-    if (out->n == 0) {
-        evidence_wanted_release(out);
-    }
-    return out->n > 0;
 }
 
 void evidence_wanted_release(struct evidence_wanted *wanted)

@@ -1,6 +1,7 @@
 #ifndef PROMOTION_EVALUATION_EVIDENCE_WANTED_H
 #define PROMOTION_EVALUATION_EVIDENCE_WANTED_H
 
+#include "base/bytes.h"
 #include "base/digest.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/name.h"
@@ -8,14 +9,13 @@
 #include <jansson.h>
 
 /* Evidence that a node has to verify before the gates of a promotion can be decided: it is attached
- * to the promotion's images and has no finding yet. The same goes for scan results of which a gate
+ * to the promotion's images and has no finding yet. The same goes for scan reports of which a gate
  * needs an excerpt (promotion/gates/scan_judge.h). */
 
 struct catalog_txn;
 struct evaluation;
 struct pipeline;
 struct promotion;
-struct regate;
 
 constexpr int EVIDENCE_MEDIA_TYPE_MAX = 255;
 
@@ -25,9 +25,13 @@ struct evidence_task {
     uint64_t subject_size;
     char subject_media_type[EVIDENCE_MEDIA_TYPE_MAX + 1];
     bool is_chart; /* The task is to read the subcharts of the subject, which is the evidence. */
-    /* Not NULL: the task is an excerpt, and evidence is the blob of the scanner's findings. */
+    /* The task is to find the form of evidence, which is a layer (promotion/record/layer_forms.h).
+     */
+    bool is_layer;
+    /* Not NULL: the task is an excerpt, and evidence is the blob of the report. */
     json_t *question;
     struct digest question_digest;
+    /* Below LEVEL_12, the row of this scanner and the subject keeps the excerpt; else "". */
     char scanner[ACCOUNT_NAME_MAX + 1];
 };
 
@@ -39,11 +43,14 @@ struct evidence_wanted {
     size_t n; /* At most EVIDENCE_TASKS_MAX: call again when those are done. */
 };
 
-/* Find the evidence for a planned and evaluated promotion; none if no gate reads evidence. Always
- * release the result. */
+/* Find the evidence for a planned and evaluated promotion; none if no gate reads evidence. The
+ * unread layers of its attachments are always wanted. Always release the result. */
 void evidence_wanted_find(struct catalog_txn *txn, const struct promotion *promotion,
                           const struct evaluation *evaluation, uint64_t now_ms,
                           struct evidence_wanted *out);
+/* The same, but only those layers. */
+void evidence_wanted_find_layers(struct catalog_txn *txn, const struct promotion *promotion,
+                                 struct evidence_wanted *out);
 /* The same, but only excerpts. */
 void evidence_wanted_find_excerpts(struct catalog_txn *txn, const struct promotion *promotion,
                                    const struct evaluation *evaluation, uint64_t now_ms,
@@ -56,14 +63,11 @@ void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline
 /* The evidence of images in a stage is verified again this long before its finding expires. */
 constexpr uint64_t EVIDENCE_RENEWAL_MS = 7 * 24 * 3600 * 1000;
 
-/* Returns false to skip the task. trust is the revision of the keys. */
-typedef bool (*evidence_task_filter)(void *data, const struct digest *trust,
-                                     const struct evidence_task *task);
-/* Find one piece of evidence of an image in a stage that has no finding, or whose finding expires
- * soon. It is the first that the filter (may be NULL) accepts. Returns false, with out all zero, if
- * there is none. Otherwise the caller sets out->pipeline, and releases the result. */
-bool evidence_wanted_find_due(const struct regate *image, evidence_task_filter filter, void *data,
-                              struct evidence_wanted *out);
+/* Add the evidence of an image in a stage that has no finding under these keys, or whose finding
+ * expires soon. out may be all zero. The caller sets out->pipeline, and releases the result. */
+void evidence_wanted_add_due(struct catalog_txn *txn, struct bytes repository,
+                             const struct digest *image, const struct digest *trust,
+                             uint64_t now_ms, struct evidence_wanted *out);
 void evidence_wanted_release(struct evidence_wanted *wanted);
 
 #endif

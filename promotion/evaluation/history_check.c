@@ -5,33 +5,40 @@
 #include "base/text/letters.h"
 #include "promotion/gates/gate.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_tags.h"
+#include "promotion/record/notes.h"
 #include "promotion/record/rejections.h"
-#include "promotion/releases/precedent.h"
+#include "promotion/releases/environment.h"
+#include "promotion/releases/list_changes.h"
+#include "promotion/releases/objection.h"
+#include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 constexpr unsigned NAMED_MAX = 3;     /* Images in the text. */
 constexpr unsigned REASON_SIZE = 200; /* The room for a quoted reason. */
+constexpr size_t DECISION_SIZE = 600; /* For the message that has it. */
 
 static const struct {
     const char *code, *meaning;
 } kinds[] = {
-    [PRECEDENT_OLDER] = {"OLDER_RELEASE", "is older than what the stage has"},
-    [PRECEDENT_REJECTED] = {"WAS_REJECTED", "was rejected before"},
-    [PRECEDENT_LOWERS_TAG] = {"OLDER_RELEASE", "is older than what the stage has"},
-    [PRECEDENT_RETURNS_TAG] = {"WAS_REPLACED", "was replaced"},
-    [PRECEDENT_REPLACED] = {"WAS_REPLACED", "was replaced"},
-    [PRECEDENT_WITHDRAWN] = {"WAS_WITHDRAWN", "was rolled back or withdrawn"},
+    [OBJECTION_OLDER] = {"OLDER_RELEASE", "is older than what the stage has"},
+    [OBJECTION_REJECTED] = {"WAS_REJECTED", "was rejected before"},
+    [OBJECTION_REBUILT] = {"VERSION_TAKEN", "has the version of another image"},
+    [OBJECTION_LOWERS_TAG] = {"OLDER_RELEASE", "is older than what the stage has"},
+    [OBJECTION_RETURNS_TAG] = {"WAS_REPLACED", "was replaced"},
+    [OBJECTION_REPLACED] = {"WAS_REPLACED", "was replaced"},
+    [OBJECTION_WITHDRAWN] = {"WAS_WITHDRAWN", "was rolled back or withdrawn"},
 };
 
 struct history_finding {
     const struct promotion_item *item;
-    struct precedent precedent;
+    struct objection objection;
 };
 
 /* Whoever can read an outcome's text sees the targets of these items. */
@@ -41,18 +48,6 @@ struct readers {
 };
 
 /* --- the text --------------------------------------------------------------------------------- */
-
-static void write_reason(struct buffer *out, struct bytes person, struct bytes reason)
-{
-    char quoted[REASON_SIZE];
-
-    buffer_print(out, " by " BYTES_FMT, BYTES_ARG(person));
-    if (reason.size > 0) {
-        snprintf(quoted, sizeof quoted, BYTES_FMT, BYTES_ARG(reason));
-        letters_mark_cut(quoted, sizeof quoted);
-        buffer_print(out, " (%s)", quoted);
-    }
-}
 
 static bool has_target(const struct readers *readers, struct bytes target)
 {
@@ -76,70 +71,104 @@ static bool may_quote(struct catalog_txn *txn, const struct readers *readers,
     return true;
 }
 
-/* The earlier promotion may have been cut from the history. */
+/* Says who decided against the release. The earlier promotion may have been cut from the history.
+ */
 static void write_decision(struct catalog_txn *txn, const struct readers *readers, const char *id,
-                           struct buffer *out)
+                           char out[DECISION_SIZE])
 {
     struct promotion earlier;
+    char reason[REASON_SIZE] = "";
+    bool is_rejection;
 
     if (promotion_load(txn, bytes_of_string(id), &earlier) != OK) {
         return;
     }
-    if (!may_quote(txn, readers, &earlier)) {
-        earlier.text = earlier.reason = BYTES_NONE;
+    is_rejection = earlier.state == PROMOTION_REJECTED;
+    if (may_quote(txn, readers, &earlier)) {
+        snprintf(reason, sizeof reason, BYTES_FMT,
+                 BYTES_ARG(is_rejection ? earlier.text : earlier.reason));
+        letters_mark_cut(reason, sizeof reason);
     }
-    if (earlier.state == PROMOTION_REJECTED) {
-        buffer_print(out, " in promotion %s", id);
-        write_reason(out, rejection_actor(&earlier), earlier.text);
-    } else {
-        buffer_print(out, " in revision %" PRIu64, earlier.stage_revision);
-        write_reason(out, earlier.requester, earlier.reason);
-    }
+    message_write(
+        out, DECISION_SIZE,
+        is_rejection ? MESSAGE(SAY_IN_PROMOTION, id, rejection_actor(&earlier), reason)
+                     : MESSAGE(SAY_IN_REVISION, earlier.stage_revision, earlier.requester, reason));
     promotion_destroy(&earlier);
 }
 
-static void write_finding(struct catalog_txn *txn, const struct readers *readers,
-                          const struct history_finding *finding, struct buffer *out)
+/* Says what speaks against a release. other: the release that it is compared with. */
+static void write_objection(struct catalog_txn *txn, const struct readers *readers,
+                            const struct history_finding *finding, struct message other, char *out,
+                            size_t size)
 {
-    const struct precedent *precedent = &finding->precedent;
-    const char *other = precedent->other;
+    const struct objection *objection = &finding->objection;
+    const struct promotion_item *item = finding->item;
+    const bool is_inherited = objection->is_by_label && objection->is_renewed;
+    char decision[DECISION_SIZE] = "";
 
-    buffer_print(out, BYTES_FMT " %s ", BYTES_ARG(finding->item->target), precedent->name);
-    if (precedent->is_renewed && !digest_equal(&precedent->earlier, &finding->item->root)) {
-        buffer_print(out, "is built from the same commit as %s, which ",
-                     other[0] != '\0' ? other : "an image");
-    } else if (precedent->is_renewed) {
-        buffer_append_string(out, "is an image that ");
+    switch (objection->kind) {
+    case OBJECTION_OLDER:
+        message_write(out, size, MESSAGE(SAY_IS_OLDER, other));
+        break;
+    case OBJECTION_REJECTED:
+        write_decision(txn, readers, objection->promotion, decision);
+        message_write(out, size, MESSAGE(SAY_WAS_REJECTED, message_quote(decision)));
+        break;
+    case OBJECTION_LOWERS_TAG:
+        message_write(out, size,
+                      objection->tag[0] != '\0' ? MESSAGE(SAY_IS_BELOW_TAG, other, objection->tag)
+                                                : MESSAGE(SAY_IS_BELOW_HEAD, other));
+        break;
+    case OBJECTION_REBUILT:
+        message_write(out, size,
+                      MESSAGE(index_lists(txn, item->source, &item->root, &objection->earlier)
+                                  ? SAY_TAKEN_BY_PART
+                                  : SAY_REBUILDS,
+                              objection->tag));
+        break;
+    case OBJECTION_RETURNS_TAG:
+        message_write(out, size, MESSAGE(SAY_HAS_LOST_TAG, objection->tag, other));
+        break;
+    case OBJECTION_REPLACED:
+        message_write(out, size, MESSAGE(SAY_WAS_REPLACED, other));
+        break;
+    case OBJECTION_WITHDRAWN:
+        write_decision(txn, readers, objection->promotion, decision);
+        message_write(
+            out, size,
+            MESSAGE(objection->is_withdrawn_by_name ? SAY_WAS_WITHDRAWN : SAY_WAS_ROLLED_BACK,
+                    message_quote(decision),
+                    MESSAGE(is_inherited ? SAY_UNLESS_INHERITED : SAY_NOTHING)));
+        break;
+    case OBJECTION_NONE:
+        IMPOSSIBLE("a finding has an objection");
     }
-    switch (precedent->kind) {
-    case PRECEDENT_OLDER:
-        buffer_print(out, "is older than the leading release %s", other);
-        break;
-    case PRECEDENT_REJECTED:
-        buffer_append_string(out, "was rejected");
-        write_decision(txn, readers, precedent->promotion, out);
-        break;
-    case PRECEDENT_LOWERS_TAG:
-        buffer_print(out, "is older than %s, which has the tag " BYTES_FMT, other,
-                     BYTES_ARG(precedent->tag));
-        break;
-    case PRECEDENT_RETURNS_TAG:
-        buffer_print(out, "has lost the tag " BYTES_FMT "%s%s", BYTES_ARG(precedent->tag),
-                     other[0] != '\0' ? " to " : "", other);
-        break;
-    case PRECEDENT_REPLACED:
-        if (strcmp(other, precedent->name) == 0 && !replays_below(txn, LEVEL_11)) {
-            other = "a rebuild";
-        }
-        buffer_print(out, "was replaced%s%s", other[0] != '\0' ? " by " : "", other);
-        break;
-    case PRECEDENT_WITHDRAWN:
-        buffer_append_string(out,
-                             precedent->is_withdrawn_by_name ? "was withdrawn" : "was rolled back");
-        write_decision(txn, readers, precedent->promotion, out);
-        break;
-    case PRECEDENT_NONE:
-        IMPOSSIBLE("a finding has a precedent");
+}
+
+static void add_finding(struct catalog_txn *txn, const struct readers *readers,
+                        const struct history_finding *finding, struct gate_outcome *out)
+{
+    const struct objection *objection = &finding->objection;
+    const struct bytes target = finding->item->target;
+    const bool is_rebuild =
+        strcmp(objection->other, objection->name) == 0 && !objection->is_by_label &&
+        (objection->kind == OBJECTION_REPLACED ? !replays_below(txn, LEVEL_11)
+                                               : catalog_level(txn) >= LEVEL_12);
+    const struct message other = is_rebuild ? MESSAGE(SAY_A_REBUILD)
+                                 : objection->other[0] != '\0'
+                                     ? MESSAGE(SAY_QUOTE, objection->other)
+                                     : MESSAGE(SAY_NOTHING);
+    char fault[2 * DECISION_SIZE];
+
+    write_objection(txn, readers, finding, other, fault, sizeof fault);
+    if (objection->is_by_label ||
+        (objection->is_renewed && !digest_equal(&objection->earlier, &finding->item->root))) {
+        gate_say_more(out,
+                      MESSAGE(SAY_RELEASE_OF_COMMIT, target, objection->name, message_quote(fault),
+                              other.code != SAY_NOTHING ? other : MESSAGE(SAY_AN_IMAGE)));
+    } else {
+        gate_say_more(out, MESSAGE(objection->is_renewed ? SAY_RELEASE_OF_IMAGE : SAY_RELEASE,
+                                   target, objection->name, message_quote(fault)));
     }
 }
 
@@ -168,60 +197,89 @@ static uint64_t revision_of_tag(struct catalog_txn *txn, struct bytes repository
 static uint64_t revision_to_restore(struct catalog_txn *txn, const struct history_finding *finding)
 {
     const struct promotion_item *item = finding->item;
-    const struct digest *image = &finding->precedent.earlier;
+    const struct objection *objection = &finding->objection;
+    const struct digest *image = &objection->earlier;
     struct manifest_record manifest;
     uint64_t last = 0;
 
-    if (finding->precedent.kind < PRECEDENT_RETURNS_TAG || finding->precedent.is_renewed ||
-        finding->precedent.is_image_current ||
+    if (objection->kind < OBJECTION_RETURNS_TAG || objection->is_renewed ||
+        objection->is_image_current ||
         catalog_manifest(txn, item->target, image, &manifest) != OK) {
         return 0;
     }
     for (size_t i = 0; i < item->n_tags; i++) {
-        uint64_t revision = revision_of_tag(txn, item->target, item->tags[i].name, image);
+        struct bytes tag = item->tags[i].name;
+        uint64_t revision = words_have(item->notes, NOTE_ADDED, tag)
+                                ? 0
+                                : revision_of_tag(txn, item->target, tag, image);
 
         last = revision > last ? revision : last;
+    }
+    /* An automatic promotion may have only a channel, which its plan has left out. */
+    WORD_FOR_EACH (note, item->notes) {
+        if (last == 0 && (note.data[0] == NOTE_WISH || note.data[0] == NOTE_NAME)) {
+            last = revision_of_tag(txn, item->target, word_unmarked(note), image);
+        }
+    }
+    /* The release that has left may have had another spelling of its name. */
+    if (last == 0 && catalog_level(txn) >= LEVEL_12) {
+        last = revision_of_tag(txn, item->target,
+                               bytes_of_string(objection->kind == OBJECTION_WITHDRAWN
+                                                   ? objection->other
+                                                   : objection->name),
+                               image);
     }
     return last;
 }
 
-static const char *new_name_for(const struct build_name *name)
+static const enum message_code renewals[] = {[RENEWAL_NAME] = FIX_BY_NAME,
+                                             [RENEWAL_VERSION] = FIX_BY_VERSION,
+                                             [RENEWAL_COMMIT] = FIX_BY_COMMIT,
+                                             [RENEWAL_BOTH] = FIX_BY_BOTH};
+
+/* Images inherit labels, so the commit may be that of the base image. */
+static void advise_on_label(const struct stage *stage, const struct promotion_item *item,
+                            struct gate_outcome *out)
 {
-    if (name->tag.size == 0) {
-        return HISTORY_NEW_NAME ", and promote that tag too";
+    struct buffer options;
+
+    buffer_init(&options, sizeof out->next);
+    for (size_t i = 0; i < item->n_tags; i++) {
+        buffer_print(&options, " --tag " BYTES_FMT, BYTES_ARG(item->tags[i].name));
     }
-    return name->commit.size > 0 ? "a new commit ID" : "a new, higher version";
+    gate_advise(out,
+                MESSAGE(FIX_LABEL, item->source, &item->root, stage->name, buffer_view(&options)));
+    buffer_release(&options);
 }
 
 /* findings: the weightiest ones, of which the first goes backward. */
-static void write_remedy(struct catalog_txn *txn, const struct stage *stage,
-                         const struct history_finding *findings, size_t n, struct buffer *out)
+static void advise(struct catalog_txn *txn, const struct stage *stage,
+                   const struct history_finding *findings, size_t n, struct gate_outcome *out)
 {
-    const struct precedent *first = &findings[0].precedent;
-    const char *separator = ", or go back with ";
+    const struct objection *first = &findings[0].objection;
+    /* Only a lower version can enter without the stage's channel. */
+    const bool may_omit_tag =
+        first->kind == OBJECTION_LOWERS_TAG &&
+        (replays_below(txn, LEVEL_11) ||
+         (first->tag[0] != '\0' && (stage->channel == NULL || first->renewal == RENEWAL_VERSION)));
+    char rollbacks[GATE_NEXT_SIZE] = "";
 
-    if (replays_below(txn, LEVEL_11)) {
-        buffer_append_string(out,
-                             first->kind == PRECEDENT_LOWERS_TAG
-                                 ? "leave out that tag, or use caisson rollback"
-                                 : "use caisson rollback, or promote under a new, higher version");
+    if (first->is_by_label) {
+        advise_on_label(stage, findings[0].item, out);
         return;
     }
-    /* Only a lower version can enter without the stage's channel. */
-    if (first->kind == PRECEDENT_LOWERS_TAG &&
-        (stage->channel == NULL || (first->build.tag.size > 0 && first->build.commit.size == 0))) {
-        buffer_append_string(out, "leave out that tag, or ");
-    }
-    buffer_print(out, "release it under %s", new_name_for(&first->build));
     for (size_t i = 0; i < n && i < NAMED_MAX; i++) {
         uint64_t revision = revision_to_restore(txn, &findings[i]);
 
         if (revision != 0) {
-            buffer_print(out, "%scaisson rollback " BYTES_FMT " --to-revision %" PRIu64, separator,
-                         BYTES_ARG(findings[i].item->target), revision);
-            separator = " and ";
+            message_append(rollbacks, sizeof rollbacks,
+                           MESSAGE(FIX_TO_REVISION, findings[i].item->target, revision));
         }
     }
+    gate_advise(out, MESSAGE(may_omit_tag ? FIX_OMIT_TAG_OR_RENEW : FIX_RENEW,
+                             MESSAGE(renewals[first->renewal]),
+                             rollbacks[0] != '\0' ? MESSAGE(SAY_ALL_OF, message_quote(rollbacks))
+                                                  : MESSAGE(SAY_NOTHING)));
 }
 
 /* --- the outcome ------------------------------------------------------------------------------ */
@@ -231,46 +289,36 @@ static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
                           const struct readers *readers, const struct history_finding *findings,
                           size_t n, enum gate_result result, struct gate_outcome *out)
 {
-    struct buffer text, remedy;
-
     *out = (struct gate_outcome){.id = HISTORY_CHECK,
                                  .type = HISTORY_CHECK,
                                  .result = result,
-                                 .code = kinds[findings[0].precedent.kind].code};
-    buffer_init(&text, 4 * GATE_TEXT_SIZE);
+                                 .code = kinds[findings[0].objection.kind].code};
     for (size_t i = 0; i < n && i < NAMED_MAX; i++) {
-        buffer_append_string(&text, i > 0 ? "; " : "");
-        write_finding(txn, readers, &findings[i], &text);
+        add_finding(txn, readers, &findings[i], out);
     }
     if (n > NAMED_MAX) {
-        buffer_print(&text, "; and %zu more images", n - NAMED_MAX);
-    }
-    buffer_init(&remedy, 4 * GATE_TEXT_SIZE);
-    if (result == GATE_FAIL) {
-        write_remedy(txn, stage, findings, n, &remedy);
+        gate_say_more(out, MESSAGE(SAY_MORE_RELEASES, n - NAMED_MAX));
     }
     if (result == GATE_WARN) {
-        snprintf(out->next, sizeof out->next,
-                 "make sure that this is not an old job running again");
-    } else if (stage->override.min > 0) {
-        buffer_append_string(&text, ", and the pipeline is forward_only");
-        snprintf(out->next, sizeof out->next, "%s, or override the check " HISTORY_CHECK,
-                 buffer_string(&remedy));
-    } else {
-        buffer_print(&text, ", and the pipeline is forward_only: %s", buffer_string(&remedy));
-        snprintf(out->next, sizeof out->next, "such a promotion is closed as superseded");
+        gate_advise(out, MESSAGE(FIX_OLD_JOB));
+        return;
     }
-    snprintf(out->text, sizeof out->text, "%s", buffer_string(&text));
-    letters_mark_cut(out->text, sizeof out->text);
-    buffer_release(&remedy);
-    buffer_release(&text);
+    advise(txn, stage, findings, n, out);
+    if (stage->override.min > 0) {
+        gate_say(out, MESSAGE(SAY_HISTORY_FAILS, message_quote(out->text)));
+        gate_advise(out, MESSAGE(FIX_OR_OVERRIDE_HISTORY, message_quote(out->next)));
+    } else {
+        gate_say(out,
+                 MESSAGE(SAY_HISTORY_ENDS, message_quote(out->text), message_quote(out->next)));
+        gate_advise(out, MESSAGE(FIX_SUPERSEDED));
+    }
 }
 
 /* --- the check -------------------------------------------------------------------------------- */
 
-static unsigned weight_of(const struct precedent *precedent)
+static unsigned weight_of(const struct objection *objection)
 {
-    return precedent_goes_back(precedent) * (PRECEDENT_WITHDRAWN + 1u) + precedent->kind;
+    return objection_goes_back(objection) * (OBJECTION_WITHDRAWN + 1u) + objection->kind;
 }
 
 /* Inserts the finding among the NAMED_MAX weightiest of n earlier ones, after its equals. */
@@ -279,11 +327,23 @@ static void keep_finding(struct history_finding findings[NAMED_MAX + 1], size_t 
 {
     size_t at = n < NAMED_MAX ? n : NAMED_MAX;
 
-    for (; at > 0 && weight_of(&findings[at - 1].precedent) < weight_of(&finding->precedent);
+    for (; at > 0 && weight_of(&findings[at - 1].objection) < weight_of(&finding->objection);
          at--) {
         findings[at] = findings[at - 1];
     }
     findings[at] = *finding;
+}
+
+/* A request that was open when forward_only became the default gets only a warning, as long as its
+ * repository is as its approvers saw it. */
+static bool is_spared(struct catalog_txn *txn, const struct stage *stage,
+                      const struct promotion *promotion, const struct promotion_item *item)
+{
+    struct list_change last;
+
+    return !stage->states_forward_only && !promotion_has_rules_of(txn, promotion, LEVEL_12) &&
+           (!list_change_find(txn, item->target, &ENVIRONMENT_NOW, &last) ||
+            last.time_ms < catalog_level_since(txn, LEVEL_12) || last.promotion.size == 0);
 }
 
 /* A promotion from before the level keeps its gates, unless the pipeline asks for the guarantee.
@@ -291,15 +351,21 @@ static void keep_finding(struct history_finding findings[NAMED_MAX + 1], size_t 
 static bool applies(struct catalog_txn *txn, const struct stage *stage,
                     const struct promotion *promotion)
 {
-    return !replays_below(txn, LEVEL_10) && promotion_is_release(promotion) &&
-           (stage->is_forward_only || promotion->created_ms == 0 ||
-            promotion->created_ms >= catalog_level_since(txn, LEVEL_10));
+    bool is_checked = promotion->created_ms == 0 ||
+                      promotion->created_ms >= catalog_level_since(txn, LEVEL_10);
+
+    for (size_t i = 0; i < promotion->n_items && !is_checked; i++) {
+        is_checked = stage_is_forward_only(txn, stage) &&
+                     !is_spared(txn, stage, promotion, &promotion->items[i]);
+    }
+    return is_checked && !replays_below(txn, LEVEL_10) && promotion_is_release(promotion);
 }
 
 bool history_check(struct catalog_txn *txn, const struct stage *stage,
                    const struct promotion *promotion, struct gate_outcome *out)
 {
     struct history_finding findings[NAMED_MAX + 1];
+    bool fails = false;
     size_t n = 0;
 
     if (!applies(txn, stage, promotion)) {
@@ -308,13 +374,14 @@ bool history_check(struct catalog_txn *txn, const struct stage *stage,
     for (size_t i = 0; i < promotion->n_items; i++) {
         struct history_finding finding = {.item = &promotion->items[i]};
 
-        precedent_find(txn, stage, &promotion->items[i], &finding.precedent);
-        if (finding.precedent.kind != PRECEDENT_NONE) {
+        objection_find(txn, stage, promotion, &promotion->items[i], &finding.objection);
+        if (finding.objection.kind != OBJECTION_NONE) {
             keep_finding(findings, n++, &finding);
+            fails |= stage_is_forward_only(txn, stage) && objection_goes_back(&finding.objection) &&
+                     !is_spared(txn, stage, promotion, finding.item);
         }
     }
     if (n > 0) {
-        bool fails = stage->is_forward_only && precedent_goes_back(&findings[0].precedent);
         const struct readers readers = n == 1
                                            ? (struct readers){findings[0].item, 1}
                                            : (struct readers){promotion->items, promotion->n_items};
@@ -333,13 +400,14 @@ bool history_check_foresee(struct catalog_txn *txn, const struct stage *stage,
 {
     struct history_finding finding = {.item = item};
 
-    precedent_find(txn, stage, item, &finding.precedent);
-    if (finding.precedent.kind == PRECEDENT_NONE) {
+    objection_find(txn, stage, NULL, item, &finding.objection);
+    if (finding.objection.kind == OBJECTION_NONE) {
         return false;
     }
     write_outcome(txn, stage, &(struct readers){item, 1}, &finding, 1, GATE_WARN, out);
-    *is_ruled_out = precedent_goes_back(&finding.precedent) &&
-                    (stage->is_forward_only || finding.precedent.kind == PRECEDENT_WITHDRAWN);
+    *is_ruled_out =
+        objection_goes_back(&finding.objection) &&
+        (stage_is_forward_only(txn, stage) || finding.objection.kind == OBJECTION_WITHDRAWN);
     return true;
 }
 
@@ -348,7 +416,7 @@ bool history_check_fails(struct catalog_txn *txn, const struct stage *stage,
 {
     struct gate_outcome outcome;
 
-    return stage->is_forward_only && history_check(txn, stage, promotion, &outcome) &&
+    return stage_is_forward_only(txn, stage) && history_check(txn, stage, promotion, &outcome) &&
            outcome.result == GATE_FAIL;
 }
 
@@ -356,12 +424,12 @@ void history_check_add_warning(const struct gate_outcome *outcome, json_t *detai
 {
     json_object_set_new(details, "warning",
                         json_pack("{s:s, s:o}", "code", outcome->code, "text",
-                                  json_of_text(bytes_of_string(outcome->text))));
+                                  message_to_json(bytes_of_string(outcome->text))));
 }
 
 const char *history_check_meaning(struct bytes code)
 {
-    for (size_t i = PRECEDENT_OLDER; i <= PRECEDENT_WITHDRAWN; i++) {
+    for (size_t i = OBJECTION_OLDER; i <= OBJECTION_WITHDRAWN; i++) {
         if (bytes_equal_string(code, kinds[i].code)) {
             return kinds[i].meaning;
         }

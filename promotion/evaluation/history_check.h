@@ -6,12 +6,11 @@
 #include <jansson.h>
 
 /* The check "history" tells people what the stage's record says against the images of a plan
- * (promotion/releases/precedent.h). It warns. In a pipeline with forward_only, it fails if the plan
- * goes backward, and can then be overridden like a gate.
+ * (promotion/releases/objection.h). It fails if the plan goes backward, and can then be overridden
+ * like a gate. Otherwise it warns, as it always does in a pipeline with forward_only: false.
  *
- * It judges manual and automatic promotions from LEVEL_10 on. Commits and the audit trail
- * store its texts, so never reword them in place (promotion/gates/gate_kind.h). In all functions,
- * the promotion is planned or loaded, and leads to the stage. */
+ * It judges manual and automatic promotions from LEVEL_10 on. In all functions, the promotion is
+ * planned or loaded, and leads to the stage. */
 
 /* For advice: what lets an image return in spite of forward_only. */
 #define HISTORY_NEW_NAME "a new, higher version or a new commit ID"

@@ -7,6 +7,7 @@
 #include "base/text/letters.h"
 #include "promotion/holds/hold_check.h"
 #include "promotion/holds/holds.h"
+#include "promotion/plans/plan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/attachment.h"
@@ -172,6 +173,7 @@ enum error stage_enter(const struct command_context *context, const struct stage
     enum error error = stage_admit(context->txn, stage, promotion, context->now_ms, why);
 
     acting.promotion = promotion->id;
+    error = error != OK ? error : plan_check_read(promotion, why);
     for (size_t i = 0; i < promotion_size(promotion) && error == OK; i++) {
         if (promotion_begins_target(promotion, i)) {
             change_repository(&acting, stage, promotion, i);

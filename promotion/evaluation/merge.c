@@ -17,6 +17,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/replay.h"
@@ -102,18 +103,20 @@ static bool is_promotion_only(const struct pipeline *pipeline, struct bytes name
 
 struct parts {
     bool has_config, has_layer; /* That an engine may accept. */
+    bool may_run;               /* With layers of any type. */
 };
 
 static struct parts parts_of(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *digest)
 {
-    struct parts parts = {false, false};
+    struct parts parts = {};
     struct manifest_record record;
     struct reference ref;
 
     if (catalog_manifest(txn, repository, digest, &record) != OK) {
         return parts;
     }
+    parts.may_run = closure_has_image_config(&record);
     REFERENCE_FOR_EACH (ref, &record) {
         if (ref.kind == REFERENCE_CONFIG) { /* Next to an image's layers, all but "{}" will do. */
             parts.has_config = ref.is_runnable || ref.size > strlen("{}");
@@ -127,12 +130,14 @@ static struct parts parts_of(struct catalog_txn *txn, struct bytes repository,
 /* No gate of the source looks at a merge, so it must neither bring an image nor make one: the union
  * has our config and the layers of both. */
 static enum error check_images(struct catalog_txn *txn, const struct attachment_merge *merge,
-                               const struct closure *theirs, struct reason *why)
+                               struct closure *theirs, struct reason *why)
 {
     struct parts ours = parts_of(txn, merge->source, &merge->ours);
+    struct parts other = parts_of(txn, merge->target, &merge->theirs);
+    /* The layers of an attachment are read on its way into a stage only if it has such a config. */
+    bool has_unread_layers = ours.may_run && !other.may_run && catalog_level(txn) >= LEVEL_12;
 
-    if (ours.has_config &&
-        (ours.has_layer || parts_of(txn, merge->target, &merge->theirs).has_layer)) {
+    if (has_unread_layers || (ours.has_config && (ours.has_layer || other.has_layer))) {
         return fail(why, ERROR_INVALID,
                     "merged, they would be an image that no gate has looked at: build the image "
                     "anew, and promote that");

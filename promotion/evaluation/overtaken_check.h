@@ -8,7 +8,8 @@
  * images was overtaken in the target, or has been withdrawn in the source for that long.
  *
  * It does not end at once, because requests may be approved in any order, and a rollback may take
- * the later release out again. Rollbacks and syncs never end this way. */
+ * the later release out again. Only an automatic promotion does, from LEVEL_12 on. Rollbacks and
+ * syncs never end this way. */
 
 constexpr unsigned OVERTAKEN_DAYS = 7;
 

@@ -10,7 +10,7 @@
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/wording/sentence.h"
 
 /* A gate of type "any" may have parts such as approvals, which only a real promotion can pass. If
  * its evidence is not enough, the image might still pass, so the result is unknown. */
@@ -30,18 +30,14 @@ static void decide_gate(struct gate_input input, const struct gate *gate, struct
     if (narrowed.n_parts < gate->n_parts && out->result == GATE_FAIL) {
         out->result = GATE_PENDING;
     }
-    gate_finish(input.txn, out);
 }
 
 static json_t *outcome_json(const struct gate_outcome *outcome)
 {
-    char detail[REMEDY_SIZE];
-
-    remedy_reword_detail(outcome->text, detail, sizeof detail);
     return json_pack(
         "{s:s, s:s, s:s, s:s, s:o}", "id", outcome->id, "type", outcome->type, "result",
         outcome->result == GATE_PENDING ? "unknown" : gate_result_name(outcome->result), "code",
-        outcome->code, "detail", json_of_text(bytes_of_string(detail)));
+        outcome->code, "detail", sentence_json(bytes_of_string(outcome->text)));
 }
 
 enum regate_result regate_decide(const struct regate *image, json_t *gates)

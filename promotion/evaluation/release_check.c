@@ -1,29 +1,26 @@
 #include "promotion/evaluation/release_check.h"
+#include "promotion/releases/adopting.h"
+#include "promotion/releases/withdrawing.h"
 
 #include "promotion/evaluation/history_check.h"
+#include "promotion/evaluation/migrations/level_11.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
+#include "promotion/policy/stage_tags.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
-#include "promotion/releases/kept_tags.h"
 #include "promotion/releases/list_changes.h"
-#include "promotion/releases/rebuilds.h"
-#include "promotion/releases/rollback_forward.h"
-#include "promotion/releases/rollback_rest.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
-#include <stdio.h>
-
-static void refuse(struct gate_outcome *out, const char *next)
+void release_check_refuse(struct gate_outcome *out, struct message text, struct message next)
 {
-    *out = (struct gate_outcome){
-        .id = "releases", .type = "releases", .result = GATE_FAIL, .code = "RELEASE_CHANGED"};
-    snprintf(out->next, sizeof out->next, "%s", next);
+    *out = (struct gate_outcome){.id = "releases", .type = "releases"};
+    gate_fail(out, "RELEASE_CHANGED", text, next);
 }
 
 /* The parts of a large rollback have the same preview, and do not supersede each other. From
@@ -42,34 +39,13 @@ static bool changed_since_preview(struct catalog_txn *txn, const struct promotio
         last.promotion.size == 0) {
         return false;
     }
-    refuse(out, "run the command again to see what it would change now");
-    snprintf(out->text, sizeof out->text,
-             "promotion " BYTES_FMT " changed the releases of " BYTES_FMT " after this was planned",
-             BYTES_ARG(last.promotion), BYTES_ARG(repository));
+    release_check_refuse(out, MESSAGE(SAY_CHANGED_SINCE_PREVIEW, last.promotion, repository),
+                         MESSAGE(FIX_PREVIEW_AGAIN));
     return true;
 }
 
-/* The request passed this rule, but a withdrawal or the setting may have come since. */
-static bool has_turned_back(struct catalog_txn *txn, const struct promotion *rollback,
-                            struct gate_outcome *out)
-{
-    const struct stage *stage = NULL;
-    struct pipeline *pipeline = NULL;
-    struct reason why = {""};
-
-    if (policy_load(txn, rollback->pipeline, &pipeline, NULL) == OK) {
-        stage = pipeline_stage(pipeline, rollback->to);
-    }
-    if (stage != NULL && rollback_check_forward(txn, stage, rollback, &why) != OK) {
-        refuse(out, "see caisson stage history");
-        snprintf(out->text, sizeof out->text, "%s", why.text);
-    }
-    pipeline_release(pipeline);
-    return why.text[0] != '\0';
-}
-
 /* A dry run has no id, and stands for a request that comes after everything in the log. */
-static bool is_requested_after(const struct promotion *promotion, uint64_t time_ms)
+bool promotion_is_requested_after(const struct promotion *promotion, uint64_t time_ms)
 {
     return promotion_is(promotion, KIND_PROMOTE) &&
            (promotion->id.size == 0 || promotion->created_ms > time_ms);
@@ -80,7 +56,8 @@ static bool goes_by_name(struct catalog_txn *txn, const struct promotion_item *i
 {
     struct pipeline *pipeline = NULL;
     const struct stage *stage = repository_stage(txn, item->target, &pipeline);
-    bool is_so = stage != NULL && stage->is_forward_only && !replays_below(txn, LEVEL_11);
+    bool is_so = stage != NULL && stage_is_forward_only(txn, stage) &&
+                 !replays_below(txn, LEVEL_11);
 
     pipeline_release(pipeline);
     return is_so;
@@ -90,11 +67,11 @@ static bool would_lift_withdrawal(struct catalog_txn *txn, const struct promotio
                                   const struct promotion_item *item, struct gate_outcome *out)
 {
     const struct withdrawal withdrawal = withdrawal_find(txn, item->target, &item->root);
-    char digest[DIGEST_TEXT_MAX];
     bool is_by_name;
 
     /* An upgrade must not end a request that was still valid after an earlier rollback. */
-    if (!withdrawal_is_in_force(&withdrawal) || is_requested_after(promotion, withdrawal.time_ms) ||
+    if (!withdrawal_is_in_force(&withdrawal) ||
+        promotion_is_requested_after(promotion, withdrawal.time_ms) ||
         (promotion_is(promotion, KIND_PROMOTE) &&
          withdrawal.time_ms < catalog_level_since(txn, LEVEL_9))) {
         return false;
@@ -103,36 +80,36 @@ static bool would_lift_withdrawal(struct catalog_txn *txn, const struct promotio
     if (is_by_name && promotion->created_ms > withdrawal.time_ms) {
         return false;
     }
-    digest_format(&item->root, digest);
-    refuse(out, is_by_name
-                    ? "to bring the image back, release it under " HISTORY_NEW_NAME
-                    : "to bring the image back, request a new promotion with caisson promote");
-    snprintf(out->text, sizeof out->text, BYTES_FMT "@%.19s was withdrawn by promotion %s",
-             BYTES_ARG(item->target), digest, withdrawal.promotion);
+    release_check_refuse(
+        out, MESSAGE(SAY_WITHDRAWN_SINCE, item->target, &item->root, withdrawal.promotion),
+        MESSAGE(is_by_name ? FIX_NEW_NAME : FIX_NEW_REQUEST));
     return true;
 }
 
-/* The image stays in the source after a rollback that only undoes a later tag of it. That tag is
- * then held back like a withdrawn release, unless somebody has requested it since. */
-static bool has_undone_tag(struct catalog_txn *txn, const struct promotion *promotion,
-                           const struct promotion_item *item, struct gate_outcome *out)
+/* Jobs that name one release at the same moment must not each add a revision and a hold. */
+static bool has_nothing_left(struct catalog_txn *txn, const struct stage *stage,
+                             const struct promotion *rollback, struct gate_outcome *out)
 {
-    for (size_t i = 0; i < item->n_tags; i++) {
-        uint64_t undone_ms = kept_tag_undone_ms(txn, item->source, item->tags[i].name, &item->root);
+    bool is_done = rollback->n_items == 0 && rollback->created_ms != 0;
+    struct ledger ledger;
 
-        if (undone_ms != 0 && !is_requested_after(promotion, undone_ms)) {
-            refuse(out, "to promote it all the same, request a new promotion with caisson promote");
-            snprintf(out->text, sizeof out->text,
-                     "the promotion that set " BYTES_FMT ":" BYTES_FMT " was rolled back",
-                     BYTES_ARG(item->source), BYTES_ARG(item->tags[i].name));
-            return true;
+    for (size_t i = 0; i < rollback->n_leaving && is_done; i++) {
+        is_done = rollback->items[i].n_tags == 0;
+        if (is_done && promotion_begins_target(rollback, i)) {
+            ledger_open(txn, stage, rollback->items[i].target, 0, &ledger);
+            is_done = withdrawing_is_done(&ledger, rollback);
+            ledger_close(&ledger);
         }
     }
-    return false;
+    if (is_done) {
+        release_check_refuse(out, MESSAGE(SAY_ALL_WITHDRAWN), MESSAGE(FIX_NOTHING));
+        out->code = "WAS_WITHDRAWN";
+    }
+    return is_done;
 }
 
-bool release_check_fails(struct catalog_txn *txn, const struct promotion *promotion,
-                         struct gate_outcome *out)
+bool release_check_fails(struct catalog_txn *txn, const struct stage *stage,
+                         const struct promotion *promotion, struct gate_outcome *out)
 {
     if (replays_below(txn, LEVEL_9) || promotion_is(promotion, KIND_SYNC)) {
         return false;
@@ -143,54 +120,24 @@ bool release_check_fails(struct catalog_txn *txn, const struct promotion *promot
         if (promotion_is(promotion, KIND_ROLLBACK)
                 ? changed_since_preview(txn, promotion, item->target, out)
                 : would_lift_withdrawal(txn, promotion, item, out) ||
-                      has_undone_tag(txn, promotion, item, out)) {
+                      (catalog_level(txn) < LEVEL_12 &&
+                       level_11_has_undone_tag(txn, promotion, item, out))) {
             gate_is_about(out, promotion, item);
             return true;
         }
     }
-    return promotion_is(promotion, KIND_ROLLBACK) && replays_below(txn, LEVEL_11) &&
-           has_turned_back(txn, promotion, out);
-}
-
-/* The rebuild would count as the fix, and close the rollback. */
-static bool rebuilds_bad_release(struct catalog_txn *txn, const struct stage *stage,
-                                 const struct promotion *promotion, struct gate_outcome *out)
-{
-    char id[PROMOTION_ID_SIZE + 1];
-
-    for (size_t i = 0; i < promotion->n_items; i++) {
-        if (rebuilds_find_rollback(txn, stage, &promotion->items[i], id)) {
-            refuse(out, "release a fix under " HISTORY_NEW_NAME ", or cancel that rollback");
-            gate_is_about(out, promotion, &promotion->items[i]);
-            snprintf(out->text, sizeof out->text,
-                     "this rebuilds the release of " BYTES_FMT
-                     " that the rollback %s is waiting to withdraw",
-                     BYTES_ARG(promotion->items[i].target), id);
-            return true;
-        }
+    if (!promotion_is(promotion, KIND_ROLLBACK)) {
+        return false;
     }
-    return false;
+    return catalog_level(txn) >= LEVEL_12
+               ? has_nothing_left(txn, stage, promotion, out)
+               : replays_below(txn, LEVEL_11) && level_10_has_turned_back(txn, promotion, out);
 }
 
 bool release_check_blocks(struct catalog_txn *txn, const struct stage *stage,
                           const struct promotion *promotion, struct gate_outcome *out)
 {
-    struct reason why = {""};
-
-    if (replays_below(txn, LEVEL_11)) {
-        return false;
-    }
-    if (promotion_is_release(promotion)) {
-        return rebuilds_bad_release(txn, stage, promotion, out);
-    }
-    if (rollback_rest_check(txn, stage, promotion, &why) == OK &&
-        rollback_check_forward(txn, stage, promotion, &why) == OK) {
-        return false;
-    }
-    refuse(out, "cancel this rollback, and run caisson rollback with the bad release as "
-                "REPOSITORY:TAG");
-    snprintf(out->text, sizeof out->text, "%s", why.text);
-    return true;
+    return catalog_level(txn) < LEVEL_12 && level_11_release_blocks(txn, stage, promotion, out);
 }
 
 bool release_check_depends_on(const struct pipeline *pipeline, const struct stage *stage,

@@ -9,13 +9,13 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/objection.h"
 #include "promotion/releases/presence.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/changes.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
-
-#include <stdio.h>
 
 /* The image needs no tag there, so that promotions by digest work. */
 static enum presence presence_in_only_source(struct catalog_txn *txn,
@@ -34,8 +34,7 @@ static void check_item(struct catalog_txn *txn, const struct stage *stage,
                        size_t *reads_left, struct gate_outcome *out)
 {
     enum presence presence = PRESENCE_NO_TAG;
-    const char *absence = "has no valid repository name in stage";
-    char digest[DIGEST_TEXT_MAX];
+    enum message_code absence = SAY_HAS_NO_NAME;
     struct buffer name;
     struct reason why;
 
@@ -44,14 +43,17 @@ static void check_item(struct catalog_txn *txn, const struct stage *stage,
         presence = stage->n_also_from > 0
                        ? presence_find(txn, source, buffer_view(&name), &item->root, reads_left)
                        : presence_in_only_source(txn, item);
+        if (presence == PRESENCE_IN_STAGE && catalog_level(txn) >= LEVEL_12 &&
+            item_is_withdrawn_in(txn, source, buffer_view(&name), item)) {
+            presence = PRESENCE_WITHDRAWN;
+        }
         absence = presence_describe(presence);
     }
     if (presence != PRESENCE_IN_STAGE) {
-        digest_format(&item->root, digest);
         gate_refuse(out, GATE_PENDING, "STAGE_MISSING");
         out->awaited_repository = change_head(buffer_view(&name));
-        snprintf(out->text, sizeof out->text, "%.*s@%.19s %s %s", BYTES_ARG(item->source), digest,
-                 absence, source->name);
+        gate_say(out, MESSAGE(SAY_ABSENT, GATE_IMAGE(item), &item->root,
+                              MESSAGE(absence, source->name)));
         presence_advise(txn, presence, source, out->next, sizeof out->next);
     }
     buffer_release(&name);
@@ -61,7 +63,8 @@ bool source_check(struct catalog_txn *txn, const struct stage *stage,
                   const struct promotion *promotion, struct gate_outcome *out)
 {
     const struct stage *source;
-    size_t used, reads_left = PRESENCE_READS_MAX;
+    char names[GATE_NEXT_SIZE] = "";
+    size_t reads_left = PRESENCE_READS_MAX;
 
     if ((stage->n_also_from == 0 && replays_below(txn, LEVEL_9)) ||
         promotion_is(promotion, KIND_ROLLBACK) || promotion_is(promotion, KIND_SYNC)) {
@@ -70,6 +73,7 @@ bool source_check(struct catalog_txn *txn, const struct stage *stage,
     *out =
         (struct gate_outcome){.id = "sources", .type = "sources", .result = GATE_PASS, .code = ""};
     for (size_t k = 0; (source = stage_source_at(stage, k)) != NULL; k++) {
+        gate_list_add(names, sizeof names, bytes_of_string(source->name));
         for (size_t i = 0; i < promotion->n_items && out->result == GATE_PASS; i++) {
             check_item(txn, stage, source, &promotion->items[i], &reads_left, out);
             gate_blame(out, promotion, i);
@@ -78,11 +82,6 @@ bool source_check(struct catalog_txn *txn, const struct stage *stage,
     if (out->result != GATE_PASS || stage->n_also_from == 0) {
         return out->result != GATE_PASS;
     }
-    used = (size_t)snprintf(out->text, sizeof out->text, "every image is in the stages %s",
-                            stage->from->name);
-    for (size_t k = 0; k < stage->n_also_from && used < sizeof out->text; k++) {
-        used += (size_t)snprintf(out->text + used, sizeof out->text - used, ", %s",
-                                 stage->also_from[k]->name);
-    }
+    gate_say(out, MESSAGE(SAY_IN_ALL_SOURCES, names));
     return true;
 }

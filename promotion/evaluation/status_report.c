@@ -2,14 +2,18 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/reporters.h"
+#include "promotion/policy/repository_map.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/result_scope.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 
@@ -32,9 +36,26 @@ static bool has_lost_trust(struct catalog_txn *txn, const struct status_record *
     return false;
 }
 
-static void save_status(const struct command_context *context, const struct digest *digest,
-                        const struct status_record *status, struct outcome *outcome)
+/* The stage in which the report is made, if it must not replace those of other stages; else NULL.
+ * It is borrowed from *pipeline, which the caller releases. */
+static const struct stage *own_stage(struct catalog_txn *txn, const struct status_record *status,
+                                     struct pipeline **pipeline)
 {
+    const struct stage *stage = catalog_level(txn) >= LEVEL_12 && status->scope.repository.size > 0
+                                    ? repository_stage(txn, status->scope.repository, pipeline)
+                                    : NULL;
+
+    return stage != NULL && reporters_check_is_repeated((*pipeline)->document, status->context)
+               ? stage
+               : NULL;
+}
+
+/* stage: from own_stage(). */
+static void save_status(const struct command_context *context, const struct digest *digest,
+                        const struct status_record *status, const struct stage *stage,
+                        struct outcome *outcome)
+{
+    struct bytes apart = stage != NULL ? bytes_of_string(stage->name) : BYTES_NONE, unused;
     struct digest scope_id = result_scope_id(&status->scope);
     struct status_record other, last = {.time_ms = 0};
     size_t n = 0;
@@ -44,7 +65,9 @@ static void save_status(const struct command_context *context, const struct dige
 
         if (bytes_equal(other.reporter, status->reporter) && digest_equal(&id, &scope_id)) {
             n++;
-            if (bytes_equal(other.context, status->context) && other.time_ms >= last.time_ms) {
+            if (bytes_equal(other.context, status->context) && other.time_ms >= last.time_ms &&
+                (stage == NULL ||
+                 repository_pattern_match(&stage->repos, other.scope.repository, &unused))) {
                 last = other;
             }
         }
@@ -61,9 +84,9 @@ static void save_status(const struct command_context *context, const struct dige
      * one unless that was a success. */
     if (last.context.size > 0 && last.state != STATUS_SUCCESS &&
         !replays_below(context->txn, LEVEL_9) && has_lost_trust(context->txn, &last)) {
-        status_save(context->txn, digest, &last, true);
+        status_save(context->txn, digest, &last, apart, true);
     }
-    status_save(context->txn, digest, status, false);
+    status_save(context->txn, digest, status, apart, false);
 }
 
 static void audit_report(const struct command_context *context, const struct digest *digest,
@@ -89,6 +112,7 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
     size_t n = unpack_array(body);
     bool has_repository = n == 7 && !replays_below(context->txn, LEVEL_9);
     struct status_record status = {};
+    struct pipeline *pipeline = NULL;
     struct buffer memory = {};
     struct bytes repository;
     struct blob_record blob;
@@ -122,7 +146,8 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
     if (has_repository) {
         status.scope = result_scope_of(context->txn, repository, &memory);
     }
-    save_status(context, &digest, &status, outcome);
+    save_status(context, &digest, &status, own_stage(context->txn, &status, &pipeline), outcome);
+    pipeline_release(pipeline);
     if (outcome->error == OK) {
         audit_report(context, &digest, &status);
     }

@@ -3,7 +3,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/text/byte_size.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
@@ -24,7 +23,6 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/replay.h"
 
-#include <stdio.h>
 #include <string.h>
 
 /* --- what a target needs ---------------------------------------------------------------------- */
@@ -144,14 +142,10 @@ static void tally_item(struct catalog_txn *txn, const struct target_rule *rule, 
 
 static void refuse_lost(const struct tally *tally, struct gate_outcome *out)
 {
-    gate_refuse(out, GATE_FAIL, "BLOB_LOST");
-    snprintf(out->text, sizeof out->text,
-             "%zu of %zu digests cannot be pulled, because no readable copy is left: %.19s "
-             "of " BYTES_FMT,
-             tally->lost.n, tally->n, tally->lost.digest, BYTES_ARG(tally->lost.source));
-    snprintf(out->next, sizeof out->next,
-             "push the image again, or send what is lost from a backup: caisson backup repair "
-             "PLACE");
+    gate_fail(
+        out, "BLOB_LOST",
+        MESSAGE(SAY_COPIES_LOST, tally->lost.n, tally->n, tally->lost.digest, tally->lost.source),
+        MESSAGE(FIX_COPIES_LOST));
 }
 
 static void wait_for_fetch(struct catalog_txn *txn, const struct promotion *promotion,
@@ -159,28 +153,15 @@ static void wait_for_fetch(struct catalog_txn *txn, const struct promotion *prom
 {
     const struct lack *lack = &tally->in_bucket;
     bool has_begun = promotion->id.size > 0 && catalog_has_reservations(txn, promotion->id);
-    char size[BYTE_SIZE_TEXT_MAX];
 
-    byte_size_format(lack->bytes, size);
-    gate_refuse(out, GATE_PENDING, STORAGE_CODE_FETCHING);
-    snprintf(out->text, sizeof out->text,
-             "%zu of %zu digests (%s) %s from the bucket to %zu %s: %.19s of " BYTES_FMT, lack->n,
-             tally->n, size, has_begun ? "are being fetched" : "must first be fetched",
-             lack->wanted, lack->wanted == 1 ? "node" : "nodes", lack->digest,
-             BYTES_ARG(lack->source));
+    gate_wait(out, STORAGE_CODE_FETCHING,
+              MESSAGE(has_begun ? SAY_FETCHING : SAY_TO_BE_FETCHED, lack->n, tally->n, lack->bytes,
+                      lack->wanted, lack->digest, lack->source),
+              MESSAGE(has_begun ? FIX_FETCHING : FIX_TO_BE_FETCHED));
     if (bytes_equal_string(promotion->code, STORAGE_CODE_DELAYED)) {
-        size_t used = strlen(out->text);
-
-        snprintf(out->text + used, sizeof out->text - used, "; " BYTES_FMT,
-                 BYTES_ARG(promotion->text));
-        snprintf(out->next, sizeof out->next,
-                 "it continues by itself when the bucket delivers them; see `caisson bucket show`");
-        return;
+        gate_say_more(out, MESSAGE(SAY_QUOTE, promotion->text));
+        gate_advise(out, MESSAGE(FIX_BUCKET_DELAYS));
     }
-    snprintf(out->next, sizeof out->next, "%s",
-             has_begun ? "it continues by itself once the nodes have them; if that takes long, see "
-                         "`caisson cluster status`"
-                       : "the nodes fetch them while the promotion is open and no gate fails");
 }
 
 void storage_check(struct catalog_txn *txn, const struct promotion *promotion,
@@ -194,28 +175,20 @@ void storage_check(struct catalog_txn *txn, const struct promotion *promotion,
         tally_item(txn, &rule, &tally);
     }
     if (promotion->n_items == 0) {
-        snprintf(out->text, sizeof out->text, "no image enters the stage");
+        gate_say(out, MESSAGE(SAY_NO_IMAGE_ENTERS));
     } else if (tally.lost.n > 0) {
         refuse_lost(&tally, out);
     } else if (tally.in_bucket.n > 0) {
         wait_for_fetch(txn, promotion, &tally, out);
     } else if (tally.on_disks.n > 0) {
-        gate_refuse(out, GATE_PENDING, "REPLICAS_MISSING");
-        snprintf(out->text, sizeof out->text,
-                 "%zu of %zu digests are on fewer than %zu nodes: %.19s", tally.on_disks.n, tally.n,
-                 tally.on_disks.wanted, tally.on_disks.digest);
-        snprintf(
-            out->next, sizeof out->next,
-            "it is copied by itself as soon as enough nodes are up; see `caisson cluster status`");
+        gate_wait(out, "REPLICAS_MISSING",
+                  MESSAGE(SAY_COPIES_MISSING, tally.on_disks.n, tally.n, tally.on_disks.wanted,
+                          tally.on_disks.digest),
+                  MESSAGE(FIX_COPIES_MISSING));
     } else if (tally.n_objects > 0) {
-        snprintf(out->text, sizeof out->text,
-                 "%zu digests, each in the bucket or on %zu %s or more", tally.n,
-                 tally.least_wanted,
-                 gate_words(txn, promotion, tally.least_wanted, "node", "nodes"));
+        gate_say(out, MESSAGE(SAY_STORED_WITH_BUCKET, tally.n, tally.least_wanted));
     } else {
-        snprintf(out->text, sizeof out->text, "%zu %s on %zu %s or more (wanted: %zu)", tally.n,
-                 gate_words(txn, promotion, tally.n, "digest,", "digests, each"), tally.fewest,
-                 gate_words(txn, promotion, tally.fewest, "node", "nodes"), tally.least_wanted);
+        gate_say(out, MESSAGE(SAY_STORED, tally.n, tally.fewest, tally.least_wanted));
     }
 }
 
@@ -251,11 +224,8 @@ static void wait_for_confirmation(const struct promotion *promotion, struct eval
     while (strcmp(out->type, "replicated") != 0) {
         out++;
     }
-    gate_refuse(out, GATE_PENDING, STORAGE_CODE_UNCONFIRMED);
-    snprintf(out->text, sizeof out->text, BYTES_FMT, BYTES_ARG(promotion->text));
-    snprintf(out->next, sizeof out->next,
-             "it continues by itself once a node that has the blob can read it; see `caisson "
-             "cluster status`");
+    gate_wait(out, STORAGE_CODE_UNCONFIRMED, MESSAGE(SAY_QUOTE, promotion->text),
+              MESSAGE(FIX_UNCONFIRMED));
     evaluation->result = EVALUATION_WAITING;
     evaluation->code = out->code;
     evaluation->is_unconfirmed = true;

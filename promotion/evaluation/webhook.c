@@ -67,7 +67,7 @@ bool webhook_wanted(struct catalog_txn *txn, const struct stage *stage,
     for (i = 0; i < stage->n_gates; i++) {
         const struct gate *gate = &stage->gates[i];
 
-        if (!gate_applies(stage, gate, promotion) || !scope_has_any(txn, gate, promotion)) {
+        if (!gate_applies(txn, stage, gate, promotion) || !scope_has_any(txn, gate, promotion)) {
             continue;
         }
         for (k = 0; k <= gate->n_parts; k++) {

@@ -112,7 +112,7 @@ enum error evidence_bundle(const struct evidence_layer *layer, struct refusal *r
     struct verification_material verification;
     struct evidence_layer inner = *layer;
     json_t *bundle = NULL;
-    enum error error = evidence_json(layer->content, "the bundle", &bundle, refusal);
+    enum error error = evidence_envelope_json(layer->content, "the bundle", &bundle, refusal);
 
     material_init(&verification);
     inner.verification = &verification;

@@ -203,7 +203,8 @@ static enum error refuse_expired(const struct chain *chain, X509 *certificate,
     if (chain->proven.n_times > 0) {
         cause = "it was signed later";
     } else if (has_failed_to_prove(&chain->proven)) {
-        cause = "no trusted authority or log says when this very signature was made";
+        cause = "no trusted timestamp authority or transparency log confirms when this signature "
+                "was created";
     }
     name_for_people(certificate, name, sizeof name);
     clock_format(time_of_asn1(X509_get0_notAfter(certificate)), text);
@@ -229,8 +230,8 @@ static enum error refuse_unknown_ca(const struct authority *root, const char *na
         return trusted_root_refuse(root->id, "CERTIFICATE_UNTRUSTED", what, refusal);
     }
     return evidence_refuse(refusal, "CERTIFICATE_UNTRUSTED",
-                           "the certificate of %s leads to no root of the trust; add its CA to "
-                           "roots, with the intermediate CAs, if it is yours",
+                           "the certificate of %s does not chain to a trusted root; if you trust "
+                           "its CA, add it to roots with the intermediate CAs",
                            name);
 }
 

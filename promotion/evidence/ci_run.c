@@ -1,9 +1,12 @@
 #include "promotion/evidence/ci_run.h"
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/field_name.h"
 #include "base/text/letters.h"
+#include "promotion/evidence/ci_event.h"
+#include "promotion/evidence/source_url.h"
 #include "store/catalog/name.h"
 
 #include <stdio.h>
@@ -63,17 +66,13 @@ static bool read_value(const json_t *member, size_t index, enum ci_claim claim,
     return true;
 }
 
-/* "acme/shop" of https://github.com/acme/shop. A text without a scheme is its own path. */
-static const char *path_of(const char *url)
+/* "acme/shop" of https://github.com/acme/shop. In an identity, a text without a scheme is a path.
+ */
+static const char *path_of(const char *pattern)
 {
-    const char *host = strstr(url, "://");
+    const char *rest = strstr(pattern, "://");
 
-    if (host == NULL) {
-        return url;
-    }
-    host += strlen("://");
-    host += strcspn(host, "/");
-    return host + (*host == '/');
+    return rest != NULL ? (const char *)source_url_read(rest).path.data : pattern;
 }
 
 /* --- the document ----------------------------------------------------------------------------- */
@@ -145,6 +144,16 @@ bool ci_run_is_required(const json_t *identity)
     return false;
 }
 
+bool ci_run_states_repository(const json_t *identity)
+{
+    for (enum ci_claim claim = CI_REPOSITORY; claim <= CI_OWNER_ID; claim++) {
+        if (json_object_get(identity, ci_run_members[claim]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Anybody can create an account whose name matches a pattern that has no fixed owner. */
 static bool has_fixed_owners(const json_t *member, enum ci_claim claim)
 {
@@ -172,30 +181,50 @@ bool ci_run_restricts_repository(const json_t *identity)
 
 /* --- matching --------------------------------------------------------------------------------- */
 
+/* "github.com/acme/shop" */
+static struct bytes host_and_path(const struct source_url *url, char out[CI_CLAIM_MAX + 2])
+{
+    snprintf(out, CI_CLAIM_MAX + 2, BYTES_FMT "%s" BYTES_FMT, BYTES_ARG(url->host),
+             url->path.size > 0 ? "/" : "", BYTES_ARG(url->path));
+    return bytes_of_string(out);
+}
+
+/* GitHub and GitLab certify a URL, and CircleCI the same without a scheme. All of them ignore the
+ * case of names, so both texts are in lower case. */
+static bool matches_url(const char *pattern, const char *certified)
+{
+    struct source_url wanted = source_url_read(pattern), actual = source_url_read(certified);
+    char a[CI_CLAIM_MAX + 2], b[CI_CLAIM_MAX + 2];
+
+    if (wanted.has_scheme) {
+        return wanted.ref == NULL &&
+               repository_glob_match(host_and_path(&wanted, a), host_and_path(&actual, b));
+    }
+    return repository_glob_match(bytes_of_string(pattern), actual.path) ||
+           (!actual.has_scheme &&
+            repository_glob_match(bytes_of_string(pattern), bytes_of_string(certified)));
+}
+
 static bool meets(const json_t *member, enum ci_claim claim, const char *certified)
 {
     char wanted[CI_CLAIM_MAX + 1], actual[CI_CLAIM_MAX + 1];
+    bool is_met = false;
 
     snprintf(actual, sizeof actual, "%s", certified);
-    for (size_t i = 0; i < count_values(member) && actual[0] != '\0'; i++) {
-        const char *compared = actual;
-
-        if (!read_value(member, i, claim, wanted)) {
-            return false;
-        }
-        /* GitHub and GitLab ignore the case of these names. */
+    for (size_t i = 0; !is_met && actual[0] != '\0' && i < count_values(member) &&
+                       read_value(member, i, claim, wanted);
+         i++) {
         if (is_url(claim)) {
             letters_lower(wanted);
             letters_lower(actual);
-            compared = path_of(wanted) == wanted ? path_of(actual) : actual;
-        }
-        if (is_id(claim)
-                ? strcmp(wanted, compared) == 0
-                : repository_glob_match(bytes_of_string(wanted), bytes_of_string(compared))) {
-            return true;
+            is_met = matches_url(wanted, actual);
+        } else {
+            is_met = is_id(claim)
+                         ? strcmp(wanted, actual) == 0
+                         : repository_glob_match(bytes_of_string(wanted), bytes_of_string(actual));
         }
     }
-    return false;
+    return is_met;
 }
 
 void ci_run_describe(const json_t *identity, enum ci_claim claim, char *out, size_t size)
@@ -224,4 +253,69 @@ unsigned ci_run_count_unmet(const json_t *identity, const struct ci_run *run, en
         }
     }
     return n;
+}
+
+/* --- what an identity leaves unsaid ----------------------------------------------------------- */
+
+/* Would the pattern also match the workflow if it were in the run's own repository? The host stays
+ * as it is, because Fulcio writes gitlab.com into the claims of other GitLab servers too. */
+static bool covers_repository(const char *pattern, const char *subject, const struct ci_run *run)
+{
+    const char *path = (const char *)source_url_read(subject).path.data;
+    char moved[2 * (CI_CLAIM_MAX + 1)];
+
+    snprintf(moved, sizeof moved, "%.*s" BYTES_FMT "%s", (int)(path - subject), subject,
+             BYTES_ARG(source_url_read(run->claims[CI_REPOSITORY]).path),
+             source_url_workflow_file(subject));
+    return repository_glob_match(bytes_of_string(pattern), bytes_of_string(moved));
+}
+
+json_t *ci_run_complete(const json_t *identity, const char *subject, const struct ci_run *run)
+{
+    const char *pattern = json_member_string(identity, "subject");
+    const char *file = source_url_workflow_file(subject);
+    json_t *whole = json_deep_copy(identity);
+
+    if (pattern == NULL || file == NULL) {
+        return whole;
+    }
+    if (run->claims[CI_REPOSITORY][0] != '\0' && !ci_run_states_repository(identity) &&
+        !covers_repository(pattern, subject, run)) {
+        const char *path = (const char *)source_url_read(subject).path.data;
+
+        json_object_set_new(whole, "repository", json_stringn(path, (size_t)(file - path)));
+    }
+    if (run->claims[CI_REF][0] != '\0' && json_object_get(identity, "ref") == NULL &&
+        source_url_workflow_ref(pattern) != NULL) {
+        json_object_set_new(whole, "ref", json_string(source_url_workflow_ref(pattern)));
+    }
+    return whole;
+}
+
+/* Does the run's ref match a value that only the refs of pull requests can match? */
+static bool names_pull_request(const json_t *member, const char *ref)
+{
+    char value[CI_CLAIM_MAX + 1];
+
+    for (size_t i = 0; i < count_values(member) && read_value(member, i, CI_REF, value); i++) {
+        if (bytes_starts_with(bytes_of_string(value), BYTES_LITERAL("refs/pull/")) &&
+            repository_glob_match(bytes_of_string(value), bytes_of_string(ref))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool ci_run_is_of_outsider(const json_t *identity, const char *subject, const struct ci_run *run)
+{
+    const char *event = run->claims[CI_TRIGGER];
+    enum ci_event_cause cause = ci_event_cause(event);
+
+    if (event[0] == '\0' || json_object_get(identity, "trigger") != NULL ||
+        names_pull_request(json_object_get(identity, "ref"), run->claims[CI_REF])) {
+        return false;
+    }
+    /* Only GitHub and GitLab name a workflow. Others, such as Buildkite, have their own events. */
+    return cause == CI_EVENT_OF_OUTSIDERS ||
+           (cause == CI_EVENT_UNKNOWN && source_url_workflow_file(subject) != NULL);
 }

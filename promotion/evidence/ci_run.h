@@ -41,8 +41,21 @@ extern const char *const ci_run_members[];
 enum error ci_run_check_members(const json_t *identity, const char *place, struct reason *why);
 /* True if the identity has any of them. */
 bool ci_run_is_required(const json_t *identity);
+/* True if the identity has a repository or an owner, by name or by ID, even as a wildcard. */
+bool ci_run_states_repository(const json_t *identity);
 /* True if the identity accepts only certain repositories, or only those of certain owners. */
 bool ci_run_restricts_repository(const json_t *identity);
+
+/* Returns a copy of the checked identity with the requirements that it leaves unsaid, for a
+ * certificate whose subject it matches. The caller owns the copy.
+ * - Without a repository or an owner, the run must be in a repository that its subject names.
+ * - Without a ref, the run must have the ref in its subject.
+ * Both apply only if the certificate names a workflow, and has that claim. Pure. */
+json_t *ci_run_complete(const json_t *identity, const char *subject, const struct ci_run *run);
+/* True if somebody without write access may have caused the run (ci_event.h), and the completed
+ * identity names neither a trigger nor the ref of that pull request. False if the certificate,
+ * whose subject this is, names no event. */
+bool ci_run_is_of_outsider(const json_t *identity, const char *subject, const struct ci_run *run);
 
 /* Returns how many requirements of the checked identity the run does not meet. If there is one,
  * *first is the first. A claim that the certificate lacks meets no requirement. */

@@ -27,6 +27,14 @@ enum error evidence_check_room(const struct evidence_facts *out, struct refusal 
     return OK;
 }
 
+enum error evidence_refuse_large_statement(struct refusal *refusal)
+{
+    return evidence_refuse(
+        refusal, "EVIDENCE_TOO_LARGE",
+        "it is too large: a scan report can have %zu MiB, and any other statement %zu MiB",
+        EVIDENCE_REPORT_MAX >> 20, EVIDENCE_PAYLOAD_MAX >> 20);
+}
+
 enum error evidence_signer(const struct evidence_layer *layer, struct bytes message,
                            struct bytes signature, const char *algorithm, struct signer *out,
                            struct refusal *refusal)
@@ -44,6 +52,16 @@ enum error evidence_signer(const struct evidence_layer *layer, struct bytes mess
     }
     layer->out->n_signatures++;
     return trust_verify(layer->trust, &claim, layer->source->now_ms, out, refusal);
+}
+
+/* Only SBOMs and OpenVEX documents list packages. */
+static size_t room_for(const json_t *details, uint64_t revision)
+{
+    bool is_long_kind =
+        json_object_get(details, "packages") != NULL ||
+        (json_object_get(details, "vex") != NULL && revision >= EVIDENCE_LEVEL_12_VERIFIER);
+
+    return is_long_kind ? EVIDENCE_PACKAGES_MAX : EVIDENCE_DETAILS_MAX;
 }
 
 static void add_fact(const struct evidence_layer *layer, enum evidence_format format,
@@ -65,15 +83,13 @@ static void add_fact(const struct evidence_layer *layer, enum evidence_format fo
                                  .verified_at_ms = layer->source->now_ms,
                                  .valid_until_ms = signer->valid_until_ms,
                                  .trust_revision = trust_revision(layer->trust),
-                                 .verifier_revision = EVIDENCE_VERIFIER_REVISION,
+                                 .verifier_revision = layer->trust->verifier_revision,
                                  .has_unverified_extras = signer->has_unread_material};
     struct buffer text, packed;
     struct unpacker in;
     size_t size, n = out->n_facts;
 
-    /* Only SBOMs list packages. */
-    buffer_init(&text, json_object_get(details, "packages") != NULL ? EVIDENCE_PACKAGES_MAX
-                                                                    : EVIDENCE_DETAILS_MAX);
+    buffer_init(&text, room_for(details, fact.verifier_revision));
     buffer_init(&packed, EVIDENCE_FACT_MAX);
     json_write(&text, details);
     if (buffer_status(&text) != OK) {

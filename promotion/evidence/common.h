@@ -29,4 +29,7 @@ void evidence_add(const struct evidence_layer *layer, enum evidence_format forma
 enum error evidence_fetch(const struct evidence_source *source, const struct digest *digest,
                           size_t max, struct buffer *out, struct refusal *refusal);
 
+/* Refuse a statement for its size, and name the limits. Returns ERROR_DENIED. */
+enum error evidence_refuse_large_statement(struct refusal *refusal);
+
 #endif

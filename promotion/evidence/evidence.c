@@ -16,6 +16,7 @@
 #include "promotion/evidence/payload.h"
 #include "promotion/evidence/private.h"
 #include "promotion/evidence/refusal.h"
+#include "promotion/evidence/scan_statement.h"
 
 /* The media type of a layer selects its reader; each type has one row here. */
 
@@ -50,6 +51,7 @@ static void add_refusal(struct evidence_facts *out, const struct digest *evidenc
     out->refused = memory_resize_array(out->refused, out->n_refused + 1, sizeof *out->refused);
     out->refused[out->n_refused].evidence = *evidence;
     out->refused[out->n_refused].claim = out->claim;
+    out->refused[out->n_refused].report = out->report;
     out->refused[out->n_refused++].refusal = *refusal;
 }
 
@@ -74,24 +76,33 @@ static enum error check_annotations(const json_t *annotations, struct refusal *r
     return OK;
 }
 
+static bool may_hold_report(layer_reader read)
+{
+    return read == evidence_attestation || read == evidence_bundle;
+}
+
 static enum error read_layer(struct evidence_layer *layer, layer_reader read,
                              struct refusal *refusal)
 {
     const json_t *digest = json_object_get(layer->descriptor, "digest");
     int64_t size = json_member_int(layer->descriptor, "size", -1);
+    size_t max = may_hold_report(read) ? EVIDENCE_ENVELOPE_MAX : EVIDENCE_BLOB_MAX;
     struct buffer content;
     enum error error;
 
-    buffer_init(&content, EVIDENCE_BLOB_MAX);
+    buffer_init(&content, max);
     error = check_annotations(json_object_get(layer->descriptor, "annotations"), refusal);
     if (error == OK &&
         (!json_is_string(digest) || digest_parse(json_bytes(digest), &layer->blob) != OK)) {
         error =
             evidence_refuse(refusal, "PAYLOAD_INVALID", "a layer of the evidence has no digest");
     }
-    if (error == OK && (size < 0 || size > (int64_t)EVIDENCE_BLOB_MAX)) {
+    if (error == OK && size > (int64_t)max && may_hold_report(read)) {
+        error = evidence_refuse_large_statement(refusal);
+    }
+    if (error == OK && (size < 0 || size > (int64_t)max)) {
         error = evidence_refuse(refusal, "EVIDENCE_TOO_LARGE",
-                                "a layer of evidence has at most %zu bytes", EVIDENCE_BLOB_MAX);
+                                "a layer of evidence has at most %zu bytes", max);
     }
     if (error == OK) {
         error = evidence_fetch(layer->source, &layer->blob, (size_t)size, &content, refusal);
@@ -180,6 +191,22 @@ static void note_claim(layer_reader read, const char *media_type, struct evidenc
     }
 }
 
+/* Nobody has read a layer that is too large, so only the hints of cosign and Sigstore's clients can
+ * show that it is no scan report. */
+static void note_too_large(const json_t *manifest, const struct evidence_layer *layer)
+{
+    struct bytes type =
+        json_member_bytes(json_object_get(layer->descriptor, "annotations"), "predicateType");
+
+    if (type.size == 0) {
+        type = json_member_bytes(json_object_get(manifest, "annotations"),
+                                 "dev.sigstore.bundle.predicateType");
+    }
+    if (type.size == 0 || scan_statement_is_type(type)) {
+        layer->out->report.layer = layer->blob;
+    }
+}
+
 /* An index by BuildKit has attestations for each of its images. */
 static bool is_about_another(layer_reader read, const struct refusal *refusal)
 {
@@ -195,6 +222,7 @@ enum error evidence_verify(const struct evidence_source *source, const struct tr
     enum error error = json_parse(source->manifest, MANIFEST_MAX, &manifest, &refusal.why);
 
     out->claim.is_known = false;
+    out->report = (struct refused_report){};
     if (error != OK) {
         reason_prefix(&refusal.why, "the manifest of the evidence");
         add_refusal(out, &source->evidence, &refusal);
@@ -212,9 +240,14 @@ enum error evidence_verify(const struct evidence_source *source, const struct tr
         }
         layer.media_type = bytes_of_string(type);
         note_claim(read, type, &out->claim);
+        out->report = (struct refused_report){};
         n_read++;
         error = check_referrer(manifest, &source->subject, &refusal);
         error = error == OK ? read_layer(&layer, read, &refusal) : error;
+        if (error == ERROR_DENIED && may_hold_report(read) && !out->claim.is_known &&
+            strcmp(refusal.code, "EVIDENCE_TOO_LARGE") == 0) {
+            note_too_large(manifest, &layer);
+        }
         if (error == ERROR_DENIED && !is_about_another(read, &refusal)) {
             add_refusal(out, &source->evidence, &refusal);
         } else if (error != OK && error != ERROR_DENIED) {

@@ -21,9 +21,13 @@
 
 struct trust;
 
-/* Raise this when the verifier starts to accept or refuse other evidence: old facts are then
- * verified again. */
-constexpr int EVIDENCE_VERIFIER_REVISION = 13;
+/* Raise this when the verifier starts to accept or refuse other evidence, and give the new revision
+ * to the newest level in finding_newest_verifier(). Old facts are then verified again. */
+constexpr int EVIDENCE_VERIFIER_REVISION = 15;
+/* The revision of clusters at LEVEL_12. From it on, an identity requires what it leaves unsaid
+ * (ci_run.h), and a scan report becomes a blob. Below that level, nodes verify as the last release
+ * did. */
+constexpr unsigned EVIDENCE_LEVEL_12_VERIFIER = 15;
 
 /* The feature level from which gates look at the aliases of vulnerabilities. */
 constexpr unsigned EVIDENCE_ALIASES_LEVEL = 2;
@@ -32,16 +36,19 @@ constexpr unsigned EVIDENCE_ALIASES_LEVEL = 2;
  * and OpenVEX, and take the newest report of each scanner and signer instead of each scanner. */
 constexpr unsigned EVIDENCE_REPORTS_LEVEL = 3;
 
-constexpr size_t EVIDENCE_PAYLOAD_MAX = 40 * 1024 * 1024; /* Signed content; a report. */
-constexpr size_t EVIDENCE_BLOB_MAX = EVIDENCE_PAYLOAD_MAX * 3 /
-                                     2;      /* In base64, with its envelope. */
-constexpr int EVIDENCE_VALUES_MAX = 1000000; /* In one JSON document. */
+/* Signed content, and a layer that holds it in base64. */
+constexpr size_t EVIDENCE_PAYLOAD_MAX = 40 * 1024 * 1024;
+constexpr size_t EVIDENCE_BLOB_MAX = EVIDENCE_PAYLOAD_MAX * 3 / 2;
+/* The same for a statement with scan reports. It admits 20,000 findings of 4 KiB each. */
+constexpr size_t EVIDENCE_REPORT_MAX = 80 * 1024 * 1024;
+constexpr size_t EVIDENCE_ENVELOPE_MAX = 108 * 1024 * 1024;
+constexpr int EVIDENCE_VALUES_MAX = 1000000; /* In one JSON document, but see scan_text.h. */
 /* The size limit for one layer's annotations. */
 constexpr size_t EVIDENCE_ANNOTATIONS_MAX = 64 * 1024;
 /* The most signatures for one subject, counted over all calls. */
 constexpr int EVIDENCE_SIGNATURES_MAX = 100;
 constexpr size_t EVIDENCE_DETAILS_MAX = 64 * 1024;
-constexpr size_t EVIDENCE_PACKAGES_MAX = 256 * 1024; /* The details of an SBOM. */
+constexpr size_t EVIDENCE_PACKAGES_MAX = 256 * 1024; /* The details of an SBOM or OpenVEX. */
 constexpr int EVIDENCE_PREDICATE_MAX = 512;          /* Characters of a predicateType. */
 constexpr int EVIDENCE_CLAIM_MAX = 160;              /* The same, if not verified. */
 constexpr size_t EVIDENCE_FACT_MAX = EVIDENCE_PACKAGES_MAX + 8 * 1024; /* One, packed. */
@@ -108,10 +115,26 @@ struct evidence_claim {
     char type[EVIDENCE_CLAIM_MAX + 1];
 };
 
+/* A refused layer that is a scan report, or is so large that nobody can tell. It may name new
+ * vulnerabilities, so older reports must not pass the image (promotion/gates/refused_reports.h). */
+struct refused_report {
+    struct digest layer; /* Algorithm 0: the layer is none of these. */
+    /* The names under which it was signed, each followed by a newline; "": they are unknown. */
+    char signers[4 * (TRUST_ID_MAX + 1) + 1];
+    char scanner[EVIDENCE_CLAIM_MAX + 1]; /* Its URI; "": unknown. */
+};
+
 struct evidence_refused {
     struct digest evidence;
     struct refusal refusal;
     struct evidence_claim claim;
+    struct refused_report report;
+};
+
+/* The blob of a scan report (promotion/reports/scan_report.h). The details of a fact name it. */
+struct evidence_report {
+    struct digest digest;
+    struct buffer blob;
 };
 
 /* Facts and refusals of one subject, over any number of calls. */
@@ -120,10 +143,13 @@ struct evidence_facts {
     size_t n_facts;
     struct evidence_refused *refused;
     size_t n_refused;
+    struct evidence_report *reports; /* Those that the facts name, each once. */
+    size_t n_reports;
     /* Private. */
     uint8_t **packed;
     size_t n_signatures;
-    struct evidence_claim claim; /* The claim of the layer that is being read. */
+    struct evidence_claim claim; /* These two are about the layer that is being read. */
+    struct refused_report report;
 };
 
 /* Verify all evidence in the manifest, add facts and refusals to out. Rejected evidence is a

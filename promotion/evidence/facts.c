@@ -22,6 +22,10 @@ void evidence_facts_release(struct evidence_facts *facts)
     for (size_t i = 0; i < facts->n_facts; i++) {
         free(facts->packed[i]);
     }
+    for (size_t i = 0; i < facts->n_reports; i++) {
+        buffer_release(&facts->reports[i].blob);
+    }
+    free(facts->reports);
     free(facts->packed);
     free(facts->facts);
     free(facts->refused);
@@ -235,26 +239,74 @@ static bool assign(struct assignment *assignment, size_t group)
     return false;
 }
 
-size_t evidence_count_names(const struct evidence_fact *facts, size_t n,
-                            const struct evidence_filter *filter)
+static void name_holders(const struct evidence_fact *facts, size_t n,
+                         const struct evidence_filter *filter, struct assignment *out)
 {
-    struct assignment assignment;
-    const struct holders *holders = &assignment.holders;
-    size_t n_names = 0;
+    const struct holders *holders = &out->holders;
 
-    find_holders(facts, n, filter, true, &assignment.holders);
+    find_holders(facts, n, filter, true, &out->holders);
     for (size_t i = 0; i < holders->n; i++) {
         size_t first = 0;
 
         while (!bytes_equal(holders->facts[first]->signer, holders->facts[i]->signer)) {
             first++;
         }
-        assignment.names[i] = first;
-        assignment.owners[i] = SIZE_MAX;
+        out->names[i] = first;
+        out->owners[i] = SIZE_MAX;
     }
-    for (size_t group = 0; group < holders->n; group++) {
-        memset(assignment.is_tried, 0, sizeof assignment.is_tried);
-        n_names += assign(&assignment, group);
+}
+
+static size_t assign_all(struct assignment *assignment)
+{
+    size_t n_names = 0;
+
+    for (size_t group = 0; group < assignment->holders.n; group++) {
+        memset(assignment->is_tried, 0, sizeof assignment->is_tried);
+        n_names += assign(assignment, group);
     }
     return n_names;
+}
+
+size_t evidence_count_names(const struct evidence_fact *facts, size_t n,
+                            const struct evidence_filter *filter)
+{
+    struct assignment assignment;
+
+    name_holders(facts, n, filter, &assignment);
+    return assign_all(&assignment);
+}
+
+/* The pipeline cannot tell two holders with the same names apart, so they become one. */
+static void merge_namesakes(struct assignment *assignment)
+{
+    bool has_name[EVIDENCE_SIGNATURES_MAX][EVIDENCE_SIGNATURES_MAX] = {};
+    struct holders *holders = &assignment->holders;
+
+    for (size_t i = 0; i < holders->n; i++) {
+        has_name[holders->groups[i]][assignment->names[i]] = true;
+    }
+    for (size_t i = 0; i < holders->n; i++) {
+        size_t first = 0;
+
+        while (memcmp(has_name[first], has_name[holders->groups[i]], sizeof has_name[0]) != 0) {
+            first++;
+        }
+        holders->groups[i] = first;
+    }
+}
+
+size_t evidence_count_distinct(const struct evidence_fact *facts, size_t n,
+                               const struct evidence_filter *filter)
+{
+    struct assignment assignment;
+    size_t n_read = n < EVIDENCE_SIGNATURES_MAX ? n : EVIDENCE_SIGNATURES_MAX;
+
+    /* A certificate with only some of its names would look like another signer. */
+    while (n_read < n && n_read > 1 && facts[n_read].signer_kind == SIGNER_CERTIFICATE &&
+           digest_equal(&facts[n_read - 1].key, &facts[n_read].key)) {
+        n_read--;
+    }
+    name_holders(facts, n_read, filter, &assignment);
+    merge_namesakes(&assignment);
+    return assign_all(&assignment);
 }

@@ -44,8 +44,12 @@ bool evidence_type_is_provenance(struct bytes predicate_type);
 
 bool evidence_fact_matches(const struct evidence_fact *fact, const struct evidence_filter *filter);
 /* The number of signers of the matching facts. A signer is its name in the trust, however many
- * certificates it has. A key or a certificate that has several names counts for only one of them.
- * At most EVIDENCE_SIGNATURES_MAX facts are read. Unsigned facts do not count. */
+ * certificates it has. A key or a certificate that has several names counts for only one of them,
+ * and all that have the same names count once. At most EVIDENCE_SIGNATURES_MAX facts are read.
+ * Unsigned facts do not count. */
+size_t evidence_count_distinct(const struct evidence_fact *facts, size_t n,
+                               const struct evidence_filter *filter);
+/* The rule of LEVEL_11: two certificates with the same two names count twice. */
 size_t evidence_count_names(const struct evidence_fact *facts, size_t n,
                             const struct evidence_filter *filter);
 /* The rule below LEVEL_11: each key, or each subject of a certificate, counts once. */

@@ -5,6 +5,8 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/letters.h"
+#include "promotion/evidence/ci_run.h"
+#include "promotion/evidence/evidence.h"
 #include "promotion/evidence/fulcio.h"
 #include "promotion/evidence/refusal.h"
 #include "promotion/evidence/trust.h"
@@ -184,41 +186,62 @@ static enum error refuse_unknown(const struct names *names, const char *root, co
 
 /* The identity that the certificate comes closest to, without matching it. */
 struct near_miss {
-    const char *id; /* NULL: there is none. */
-    const json_t *identity;
+    const char *id;      /* NULL: there is none. */
     unsigned n_unmet;    /* The subject counts as one. */
     enum ci_claim claim; /* The first that is unmet; CI_CLAIMS: only the subject is. */
+    bool is_unsaid;      /* The identity does not state that claim. */
+    char accepted[160];  /* What it accepts for that claim. */
 };
 
 static enum error refuse_run(const struct near_miss *miss, const struct ci_run *run,
                              struct refusal *refusal)
 {
-    const char *key = ci_claim_name(miss->claim);
-    char accepted[160];
+    const char *key = ci_claim_name(miss->claim), *value = run->claims[miss->claim];
 
-    if (run->claims[miss->claim][0] == '\0') {
+    if (value[0] == '\0') {
         return evidence_refuse(refusal, "IDENTITY_UNTRUSTED",
                                "the certificate has no %s, which the identity %s requires", key,
                                miss->id);
     }
-    ci_run_describe(miss->identity, miss->claim, accepted, sizeof accepted);
+    if (miss->is_unsaid) {
+        return evidence_refuse(refusal, "IDENTITY_UNTRUSTED",
+                               "it was signed in a run with the %s %.180s, which the identity %s "
+                               "does not name; add %s to the identity if such runs may sign",
+                               key, value, miss->id, key);
+    }
     return evidence_refuse(refusal, "IDENTITY_UNTRUSTED",
                            "it was signed in a run with the %s %.180s, but the identity %s accepts "
                            "only %s; sign in such a run",
-                           key, run->claims[miss->claim], miss->id, accepted);
+                           key, value, miss->id, miss->accepted);
 }
 
-static void add_if_matching(const char *id, const json_t *identity, bool is_subject,
+/* subject: the certificate's, if the identity also requires what it leaves unsaid; else NULL. */
+static struct near_miss compare_run(const char *id, const json_t *identity, const char *subject,
+                                    const struct ci_run *run)
+{
+    json_t *whole = subject != NULL ? ci_run_complete(identity, subject, run) : NULL;
+    struct near_miss miss = {.id = id, .claim = CI_CLAIMS};
+
+    miss.n_unmet = ci_run_count_unmet(whole != NULL ? whole : identity, run, &miss.claim);
+    if (subject != NULL && ci_run_is_of_outsider(whole, subject, run) && miss.n_unmet++ == 0) {
+        miss.claim = CI_TRIGGER;
+    }
+    if (miss.claim != CI_CLAIMS) {
+        miss.is_unsaid = json_object_get(identity, ci_run_members[miss.claim]) == NULL;
+        ci_run_describe(identity, miss.claim, miss.accepted, sizeof miss.accepted);
+    }
+    json_decref(whole);
+    return miss;
+}
+
+static void add_if_matching(const json_t *identity, const struct near_miss *miss,
                             struct signer *out, struct near_miss *nearest)
 {
-    struct near_miss miss = {.id = id, .identity = identity, .claim = CI_CLAIMS};
-
-    miss.n_unmet = ci_run_count_unmet(identity, &out->run, &miss.claim) + !is_subject;
-    if (miss.n_unmet == 0) {
+    if (miss->n_unmet == 0) {
         CHECK(out->n_names < TRUST_KEYS_MAX);
-        out->names[out->n_names++] = (struct signer_name){id, identity};
-    } else if (!is_revoked(identity) && (nearest->id == NULL || miss.n_unmet < nearest->n_unmet)) {
-        *nearest = miss;
+        out->names[out->n_names++] = (struct signer_name){miss->id, identity};
+    } else if (!is_revoked(identity) && (nearest->id == NULL || miss->n_unmet < nearest->n_unmet)) {
+        *nearest = *miss;
     }
 }
 
@@ -248,11 +271,20 @@ enum error identity_find(const struct trust *trust, const char *root, X509 *cert
     out->n_names = 0;
     json_object_foreach(identities, id, entry)
     {
+        struct near_miss miss;
+        bool is_subject, is_strict;
+
         if (strcmp(json_member_string(entry, "root"), root) != 0 || !has_issuer(entry, &names)) {
             continue;
         }
         unknown = "subject";
-        add_if_matching(id, entry, has_subject(entry, certificate, &names), out, &nearest);
+        is_subject = has_subject(entry, certificate, &names);
+        /* A revocation covers every run of its workflow, whoever calls it. */
+        is_strict = is_subject && !is_revoked(entry) &&
+                    trust->verifier_revision >= EVIDENCE_LEVEL_12_VERIFIER;
+        miss = compare_run(id, entry, is_strict ? names.subject : NULL, &out->run);
+        miss.n_unmet += !is_subject;
+        add_if_matching(entry, &miss, out, &nearest);
     }
     if (out->n_names == 0) {
         return nearest.claim != CI_CLAIMS ? refuse_run(&nearest, &out->run, refusal)

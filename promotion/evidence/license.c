@@ -257,8 +257,9 @@ static bool is_in_words(const char *text, const char *separators)
     return true;
 }
 
-/* Add the identifier of a licence given by its title: "GNU General Public License, version 2". */
-static void add_title(json_t *licenses, const char *name, const char *package)
+/* Write the identifier of a licence given by its title: "GNU General Public License, version 2".
+ * Returns false if the title is unknown. */
+static bool read_title(const char *name, char id[LICENSE_MAX + 1])
 {
     static const char *const titles[][2] = {
         {"Affero General Public", "AGPL"},  {"Lesser General Public", "LGPL"},
@@ -267,7 +268,6 @@ static void add_title(json_t *licenses, const char *name, const char *package)
         {"Eclipse Public", "EPL"},          {"Common Development and Distribution", "CDDL"},
         {"Server Side Public", "SSPL"},     {"Business Source", "BUSL"},
         {"European Union Public", "EUPL"},  {"Apache", "Apache"}};
-    char text[LICENSE_MAX + 1];
     const char *found = NULL;
     size_t i = 0, size;
 
@@ -276,18 +276,18 @@ static void add_title(json_t *licenses, const char *name, const char *package)
         i++;
     }
     if (found == NULL) {
-        return;
+        return false;
     }
     found += strcspn(found, "0123456789");
     size = strspn(found, "0123456789.");
     while (size > 0 && found[size - 1] == '.') {
         size--;
     }
-    snprintf(text, sizeof text, "%s%s%.*s%s%s", titles[i][1], size > 0 ? "-" : "",
+    snprintf(id, LICENSE_MAX + 1, "%s%s%.*s%s%s", titles[i][1], size > 0 ? "-" : "",
              size > 4 ? 4 : (int)size, found,
              size > 0 && memchr(found, '.', size) == NULL ? ".0" : "",
              size > 0 && strcasestr(found, "later") != NULL ? "-or-later" : "");
-    add_id(licenses, text, package);
+    return true;
 }
 
 void license_add_name(json_t *licenses, const char *name, const char *package)
@@ -307,8 +307,8 @@ void license_add_name(json_t *licenses, const char *name, const char *package)
         add_expression(licenses, name, separators, package);
     } else if (read_gnu(text, &gnu)) {
         add_gnu(licenses, &gnu, package);
-    } else {
-        add_title(licenses, name, package);
+    } else if (read_title(name, text)) {
+        add_id(licenses, text, package);
     }
 }
 
@@ -330,4 +330,69 @@ const char *license_find(const json_t *licenses, const char *pattern)
         }
     }
     return found;
+}
+
+/* Returns false if the pattern is no other spelling of a whole licence. */
+static bool identify(const char *pattern, char id[LICENSE_MAX + 1])
+{
+    struct gnu gnu;
+
+    if (strchr(pattern, '*') != NULL || strcasestr(pattern, "with") != NULL ||
+        strcasestr(pattern, "exception") != NULL || strcasestr(pattern, "invariants") != NULL) {
+        return false;
+    }
+    if (!read_gnu(pattern, &gnu)) {
+        return strchr(pattern, ' ') != NULL && read_title(pattern, id);
+    }
+    snprintf(id, LICENSE_MAX + 1, "%s%s%s%s", gnu.family, gnu.version[0] != '\0' ? "-" : "",
+             gnu.version,
+             gnu.is_later                          ? "-or-later"
+             : strcasestr(pattern, "only") != NULL ? "-only"
+                                                   : "");
+    return true;
+}
+
+const char *license_find_any_spelling(const json_t *licenses, const char *pattern)
+{
+    const char *found = license_find(licenses, pattern);
+    char id[LICENSE_MAX + 1];
+
+    return found == NULL && identify(pattern, id) ? license_find(licenses, id) : found;
+}
+
+/* True for "MIT or ISC", "MIT, ISC" and "MIT/ISC", but not for a title with such a word or sign. */
+static bool is_list(const char *pattern)
+{
+    static const char separators[] = " ()/,;|&";
+    char word[LICENSE_MAX + 1];
+    size_t n = 0;
+
+    if (strstr(pattern, " AND ") != NULL || strstr(pattern, " OR ") != NULL) {
+        return true;
+    }
+    if (strstr(pattern, "://") != NULL || strcasestr(pattern, "later") != NULL ||
+        is_in_words(pattern, separators)) {
+        return false;
+    }
+    while (next_word(&pattern, separators, word) && strcasecmp(word, "WITH") != 0) {
+        n++;
+    }
+    return n > 1;
+}
+
+const char *license_pattern_fault(const char *pattern)
+{
+    size_t size = strlen(pattern);
+
+    if (is_word(pattern, nothing)) {
+        return "leave it out, since it means that an SBOM names no license";
+    }
+    if (is_list(pattern)) {
+        return "list each license by itself";
+    }
+    return size == 0 || size > 2 * LICENSE_MAX || pattern[0] == ' ' || pattern[0] == '(' ||
+                   pattern[size - 1] == ' ' ||
+                   (strpbrk(pattern, "?[\\^$") != NULL && strstr(pattern, "://") == NULL)
+               ? "write one SPDX identifier, such as GPL-3.0, in which only * is a wildcard"
+               : NULL;
 }

@@ -20,5 +20,11 @@ void license_add_name(json_t *licenses, const char *name, const char *package);
 /* The first name that matches a policy's pattern, in any letter case ('*': any characters); NULL if
  * none does. Borrowed from licenses. */
 const char *license_find(const json_t *licenses, const char *pattern);
+/* The same, but a pattern such as "GPLv3" or "Mozilla Public License 2.0" also matches the
+ * licence's identifier, as such a name does in an SBOM. */
+const char *license_find_any_spelling(const json_t *licenses, const char *pattern);
+/* If no licence can match the pattern, returns what to write instead, as a constant. Otherwise
+ * NULL. */
+const char *license_pattern_fault(const char *pattern);
 
 #endif

@@ -5,13 +5,14 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "promotion/evidence/evidence.h"
+#include "promotion/evidence/json_text.h"
 #include "promotion/evidence/refusal.h"
 #include "promotion/evidence/sbom.h"
 
 static enum error parse(struct bytes text, size_t n, const char *what, json_t **out,
                         struct refusal *refusal)
 {
-    if (json_parse_foreign(text, EVIDENCE_BLOB_MAX, n, out, &refusal->why) != OK) {
+    if (json_parse_foreign(text, EVIDENCE_ENVELOPE_MAX, n, out, &refusal->why) != OK) {
         refusal->code = "PAYLOAD_INVALID";
         reason_prefix(&refusal->why, "%s", what);
         return ERROR_DENIED;
@@ -28,6 +29,13 @@ enum error evidence_small_json(struct bytes text, const char *what, json_t **out
                                struct refusal *refusal)
 {
     return parse(text, JSON_TOKENS_MAX, what, out, refusal);
+}
+
+enum error evidence_envelope_json(struct bytes text, const char *what, json_t **out,
+                                  struct refusal *refusal)
+{
+    return parse(text, text.size > EVIDENCE_BLOB_MAX ? JSON_TOKENS_MAX : EVIDENCE_VALUES_MAX, what,
+                 out, refusal);
 }
 
 enum error evidence_base64(const json_t *text, const char *what, enum base64_form form,
@@ -52,52 +60,6 @@ enum error payload_decode(struct bytes text, const char *what, enum base64_form 
 
 /* --- skipping lists --------------------------------------------------------------------------- */
 
-/* The position after the string that starts at i. */
-static size_t string_end(struct bytes text, size_t i)
-{
-    for (i++; i < text.size && text.data[i] != '"'; i++) {
-        i += text.data[i] == '\\';
-    }
-    return i < text.size ? i + 1 : text.size;
-}
-
-static size_t skip_space(struct bytes text, size_t i)
-{
-    while (i < text.size &&
-           (text.data[i] == ' ' || (text.data[i] >= '\t' && text.data[i] <= '\r'))) {
-        i++;
-    }
-    return i;
-}
-
-/* The position of the value whose member name ends at i; the text's size if that is not a name. */
-static size_t value_of(struct bytes text, size_t i)
-{
-    i = skip_space(text, i);
-    return i < text.size && text.data[i] == ':' ? skip_space(text, i + 1) : text.size;
-}
-
-/* The position of the bracket that closes the list at i; the text's size if there is none. */
-static size_t list_end(struct bytes text, size_t i)
-{
-    size_t depth = 0;
-
-    while (i < text.size) {
-        uint8_t c = text.data[i];
-
-        if (c == '"') {
-            i = string_end(text, i);
-            continue;
-        }
-        depth += c == '[' || c == '{';
-        if ((c == ']' || c == '}') && --depth == 0) {
-            return i;
-        }
-        i++;
-    }
-    return text.size;
-}
-
 /* Overwrite the text from start up to, but not including, end with spaces. */
 static void blank(struct bytes text, size_t start, size_t end)
 {
@@ -120,13 +82,14 @@ static bool is_plain_file(struct bytes component)
 
     while (i < component.size && !is_file) {
         uint8_t c = component.data[i];
-        size_t end = c == '"'               ? string_end(component, i)
-                     : c == '[' || c == '{' ? list_end(component, i)
+        size_t end = c == '"'               ? json_text_string_end(component, i)
+                     : c == '[' || c == '{' ? json_text_list_end(component, i)
                                             : i + 1;
 
-        is_file = bytes_equal_string(bytes_slice(component, i, end - i), "\"type\"") &&
-                  bytes_starts_with(bytes_slice(component, value_of(component, end), SIZE_MAX),
-                                    BYTES_LITERAL("\"file\""));
+        is_file =
+            bytes_equal_string(bytes_slice(component, i, end - i), "\"type\"") &&
+            bytes_starts_with(bytes_slice(component, json_text_value_of(component, end), SIZE_MAX),
+                              BYTES_LITERAL("\"file\""));
         i = end;
     }
     for (size_t k = 0; k < sizeof signs / sizeof signs[0] && is_file; k++) {
@@ -143,8 +106,8 @@ static void remove_files(struct bytes text, size_t i)
     size_t comma = 0; /* The one after the last component that stays; 0: none. */
     bool is_first = true;
 
-    for (i = skip_space(text, i + 1); i < text.size && text.data[i] == '{';) {
-        size_t end = list_end(text, i), next = skip_space(text, end + 1);
+    for (i = json_text_skip_space(text, i + 1); i < text.size && text.data[i] == '{';) {
+        size_t end = json_text_list_end(text, i), next = json_text_skip_space(text, end + 1);
         bool has_next;
 
         if (next >= text.size) {
@@ -164,7 +127,7 @@ static void remove_files(struct bytes text, size_t i)
                 blank(text, comma, comma + 1);
             }
         }
-        i = has_next ? skip_space(text, next + 1) : text.size;
+        i = has_next ? json_text_skip_space(text, next + 1) : text.size;
     }
 }
 
@@ -177,7 +140,7 @@ static size_t count_values(struct bytes text)
         uint8_t c = text.data[i];
 
         n += c == '{' || c == '[' || c == ',' || c == ':';
-        i = c == '"' ? string_end(text, i) : i + 1;
+        i = c == '"' ? json_text_string_end(text, i) : i + 1;
     }
     return n;
 }
@@ -192,13 +155,13 @@ static void skip_files(struct bytes text)
             i++;
             continue;
         }
-        end = string_end(text, i);
-        value = value_of(text, end);
+        end = json_text_string_end(text, i);
+        value = json_text_value_of(text, end);
         if (bytes_equal_string(bytes_slice(text, i, end - i), "\"components\"") &&
             value < text.size && text.data[value] == '[') {
             remove_files(text, value);
             /* Nested lists stay, since reading each again would take quadratic time. */
-            end = list_end(text, value);
+            end = json_text_list_end(text, value);
         }
         i = end;
     }
@@ -215,15 +178,15 @@ void payload_skip_lists(struct bytes text)
             i++;
             continue;
         }
-        end = string_end(text, i);
-        value = value_of(text, end);
+        end = json_text_string_end(text, i);
+        value = json_text_value_of(text, end);
         for (k = 0; k < sizeof names / sizeof names[0] &&
                     !bytes_equal_string(bytes_slice(text, i, end - i), names[k]);
              k++) {
         }
         i = end;
         if (k < sizeof names / sizeof names[0] && value < text.size && text.data[value] == '[') {
-            i = list_end(text, value);
+            i = json_text_list_end(text, value);
             blank(text, value + 1, i < text.size ? i : value + 1);
         }
     }
@@ -246,11 +209,11 @@ struct bytes payload_predicate_type(struct bytes statement)
             i++;
             continue;
         }
-        end = string_end(statement, i);
+        end = json_text_string_end(statement, i);
         if (depth == 1 &&
             bytes_equal_string(bytes_slice(statement, i, end - i), "\"predicateType\"")) {
-            value = value_of(statement, end);
-            end = string_end(statement, value);
+            value = json_text_value_of(statement, end);
+            end = json_text_string_end(statement, value);
             return end >= value + 2 && statement.data[value] == '"'
                        ? bytes_slice(statement, value + 1, end - value - 2)
                        : BYTES_NONE;

@@ -19,6 +19,10 @@ enum error evidence_json(struct bytes text, const char *what, json_t **out,
  * their trees are in memory together. */
 enum error evidence_small_json(struct bytes text, const char *what, json_t **out,
                                struct refusal *refusal);
+/* The same for an envelope or a bundle. If it has the size that only a report may have, there is
+ * memory for only JSON_TOKENS_MAX values. */
+enum error evidence_envelope_json(struct bytes text, const char *what, json_t **out,
+                                  struct refusal *refusal);
 /* base64_decode() of a JSON text member into out; refuses with PAYLOAD_INVALID. */
 enum error evidence_base64(const json_t *text, const char *what, enum base64_form form,
                            struct buffer *out, struct refusal *refusal);

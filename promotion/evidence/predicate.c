@@ -10,7 +10,7 @@
 #include "promotion/evidence/refusal.h"
 #include "promotion/evidence/report.h"
 #include "promotion/evidence/sbom.h"
-#include "promotion/evidence/scan_list.h"
+#include "promotion/evidence/scan_statement.h"
 #include "promotion/evidence/source.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/evidence/vex.h"
@@ -56,7 +56,7 @@ static enum error check_builder(const struct signer *signer, const json_t *build
     if (!signer_is_granted(signer, "builders", id, false)) {
         return evidence_refuse(
             refusal, "BUILDER_UNTRUSTED",
-            "the key %s may not speak for the builder %.200s; add it to the key's builders",
+            "the key %s is not trusted for the builder %.200s; add it to the key's builders",
             signer->id, id);
     }
     set_text(details, "builder", builder);
@@ -75,6 +75,8 @@ static enum error read_provenance_v1(const json_t *predicate, const struct signe
         json_object_set(details, "externalParameters", parameters);
     }
     source_of_v1(details, build);
+    report_set_time(details, "time",
+                    json_object_get(json_object_get(run, "metadata"), "finishedOn"));
     return check_builder(signer, json_object_get(json_object_get(run, "builder"), "id"), details,
                          refusal);
 }
@@ -84,6 +86,8 @@ static enum error read_provenance_v02(const json_t *predicate, const struct sign
 {
     set_text(details, "buildType", json_object_get(predicate, "buildType"));
     source_of_v02(details, predicate);
+    report_set_time(details, "time",
+                    json_object_get(json_object_get(predicate, "metadata"), "buildFinishedOn"));
     return check_builder(signer, json_object_get(json_object_get(predicate, "builder"), "id"),
                          details, refusal);
 }
@@ -136,7 +140,7 @@ static enum error read_vsa(const json_t *predicate, const struct signer *signer,
     if (!signer_is_granted(signer, "verifiers", id, false)) {
         return evidence_refuse(
             refusal, "VERIFIER_UNTRUSTED",
-            "the key %s may not speak for the verifier %.200s; add it to the key's verifiers",
+            "the key %s is not trusted for the verifier %.200s; add it to the key's verifiers",
             signer->id, id);
     }
     if (result == NULL || strcmp(result, "PASSED") != 0) {
@@ -198,64 +202,6 @@ static enum error read_review(const json_t *predicate, const struct signer *, js
     return error;
 }
 
-static enum error read_scanner(const json_t *predicate, const json_t *scanner,
-                               const struct signer *signer, json_t *details,
-                               struct refusal *refusal)
-{
-    const char *uri = report_scanner(scanner);
-    enum error error;
-
-    if (!signer_is_granted(signer, "scanners", uri, true)) {
-        return evidence_refuse(
-            refusal, "SCANNER_UNTRUSTED",
-            "the key %s may not speak for the scanner %.200s; add it to the key's scanners",
-            signer->id, *uri != '\0' ? uri : "(none named)");
-    }
-    error = report_vulnerabilities(predicate, scanner, details, refusal);
-    scan_list_fit(details);
-    return error;
-}
-
-/* Some users sign a scanner's report as it is. */
-static enum error read_vulnerabilities(const json_t *predicate, const struct signer *signer,
-                                       json_t *details, struct refusal *refusal)
-{
-    const json_t *scanner = json_object_get(predicate, "scanner");
-
-    return read_scanner(predicate, scanner != NULL ? scanner : predicate, signer, details, refusal);
-}
-
-constexpr int SCANNERS_MAX = 16;
-
-/* Read a statement with the reports of several scanners; each of them must be readable. */
-static enum error read_scanners(const json_t *predicate, const struct signer *signer, json_t *list,
-                                struct refusal *refusal)
-{
-    const json_t *scanners = json_object_get(predicate, "scanners"), *scanner;
-    enum error error = OK;
-    size_t i;
-
-    if (json_array_size(scanners) > SCANNERS_MAX) {
-        return evidence_refuse(refusal, "PREDICATE_INVALID",
-                               "a statement has the reports of at most %d scanners", SCANNERS_MAX);
-    }
-    if (json_object_get(predicate, "scanner") == NULL) {
-        json_array_clear(list);
-    } else {
-        error = read_vulnerabilities(predicate, signer, json_array_get(list, 0), refusal);
-    }
-    json_array_foreach(scanners, i, scanner)
-    {
-        json_t *details = json_object();
-
-        json_array_append_new(list, details);
-        if (error == OK) {
-            error = read_scanner(predicate, scanner, signer, details, refusal);
-        }
-    }
-    return error;
-}
-
 static enum error read_sbom(const json_t *predicate, const struct signer *, json_t *details,
                             struct refusal *refusal)
 {
@@ -279,16 +225,12 @@ static const struct reader {
     {EVIDENCE_VSA, RESULT_KEPT_MAX, read_vsa},
     {"https://in-toto.io/attestation/test-result/v0.1", RESULT_KEPT_MAX, read_test_result},
     {"https://in-toto.io/attestation/human-review/v0.1", RESULT_KEPT_MAX, read_review},
-    {"https://in-toto.io/attestation/vulns/v0.1", RESULT_KEPT_MAX, read_vulnerabilities},
-    {"https://in-toto.io/attestation/vulns/v0.2", RESULT_KEPT_MAX, read_vulnerabilities},
-    {"https://cosign.sigstore.dev/attestation/vuln/v1", RESULT_KEPT_MAX, read_vulnerabilities},
-    {"https://scout.docker.com/vulnerabilities/v0.1", RESULT_KEPT_MAX, read_vulnerabilities},
     /* Versions of the format may follow. */
     {"https://spdx.dev/Document*", 0, read_sbom},
     {"https://cyclonedx.org/bom*", 0, read_sbom},
 };
 
-/* NULL: the type is unknown. */
+/* NULL: the type is unknown, or that of scan reports, of which a statement may hold several. */
 static const struct reader *reader_of(const char *type)
 {
     for (size_t i = 0; i < sizeof readers / sizeof readers[0]; i++) {
@@ -299,31 +241,16 @@ static const struct reader *reader_of(const char *type)
     return NULL;
 }
 
-static enum error read_known(const struct reader *reader, const json_t *predicate,
-                             const struct signer *signer, json_t *list, struct refusal *refusal)
-{
-    bool is_scan = reader->read == read_vulnerabilities;
-
-    if (is_scan && json_array_size(json_object_get(predicate, "scanners")) > 0) {
-        return read_scanners(predicate, signer, list, refusal);
-    }
-    if (!json_is_object(predicate) && reader->read != read_sbom &&
-        !(is_scan && json_is_array(predicate))) {
-        return evidence_refuse(refusal, "PREDICATE_INVALID", "the predicate must be an object");
-    }
-    return reader->read(predicate, signer, json_array_get(list, 0), refusal);
-}
-
 /* For the conditions of a gate. It never takes the room that the summary needs. */
-static void keep_beside_summary(const struct reader *reader, json_t *predicate, json_t *details)
+static void keep_beside_summary(size_t max, json_t *predicate, json_t *details)
 {
     size_t size;
 
-    if (reader->kept_max == 0 || json_object_get(details, "failed") != NULL) {
+    if (max == 0 || json_object_get(details, "failed") != NULL) {
         return;
     }
     size = json_dumpb(predicate, NULL, 0, JSON_COMPACT);
-    if (size <= reader->kept_max &&
+    if (size <= max &&
         size + json_dumpb(details, NULL, 0, JSON_COMPACT) <= EVIDENCE_DETAILS_MAX - 1024) {
         json_object_set(details, "predicate", predicate);
     }
@@ -340,7 +267,8 @@ bool predicate_shorten(const struct evidence_fact *fact, struct buffer *out)
         return false;
     }
     is_shorter = sbom_omit_files(details) ||
-                 (reader_of(type) != NULL && json_object_del(details, "predicate") == 0);
+                 ((reader_of(type) != NULL || scan_statement_is_type(fact->predicate_type)) &&
+                  json_object_del(details, "predicate") == 0);
     if (is_shorter) {
         json_write(out, details);
     }
@@ -349,13 +277,13 @@ bool predicate_shorten(const struct evidence_fact *fact, struct buffer *out)
 }
 
 /* Keep a predicate of unknown type as it is, for the conditions of a gate. */
-static void keep_predicate(const struct statement *statement, json_t *details)
+static void keep_predicate(const struct statement *statement, uint64_t revision, json_t *details)
 {
     json_t *predicate = (json_t *)(uintptr_t)statement->predicate;
     char found[80];
 
     if (vex_is_type(bytes_of_string(statement->predicate_type))) {
-        vex_read(predicate, statement->subject, details);
+        vex_read(predicate, statement->subject, revision, details);
         if (json_dumpb(details, NULL, 0, JSON_COMPACT) +
                 json_dumpb(predicate, NULL, 0, JSON_COMPACT | JSON_ENCODE_ANY) >
             EVIDENCE_DETAILS_MAX - 1024) {
@@ -370,22 +298,34 @@ static void keep_predicate(const struct statement *statement, json_t *details)
 }
 
 enum error evidence_predicate(const struct statement *statement, const struct signer *signer,
-                              json_t **list, struct refusal *refusal)
+                              uint64_t revision, struct scan_statement *scans, json_t **list,
+                              struct refusal *refusal)
 {
-    json_t *predicate = (json_t *)(uintptr_t)statement->predicate, *details = json_object();
+    json_t *predicate = (json_t *)(uintptr_t)statement->predicate, *details;
     const struct reader *reader = reader_of(statement->predicate_type);
+    enum error error;
 
     *list = json_array();
-    json_array_append_new(*list, details);
-    if (reader != NULL) {
-        enum error error = read_known(reader, predicate, signer, *list, refusal);
-
-        if (error == OK) {
-            keep_beside_summary(reader, predicate, json_array_get(*list, 0));
+    if (scan_statement_is_type(bytes_of_string(statement->predicate_type))) {
+        error = scan_statement_read(scans, predicate, signer, revision, *list, refusal);
+        if (error == OK && !statement->is_shortened) {
+            keep_beside_summary(RESULT_KEPT_MAX, predicate, json_array_get(*list, 0));
         }
         return error;
     }
-    keep_predicate(statement, details);
+    details = json_object();
+    json_array_append_new(*list, details);
+    if (reader != NULL) {
+        error =
+            json_is_object(predicate) || reader->read == read_sbom
+                ? reader->read(predicate, signer, details, refusal)
+                : evidence_refuse(refusal, "PREDICATE_INVALID", "the predicate must be an object");
+        if (error == OK) {
+            keep_beside_summary(reader->kept_max, predicate, details);
+        }
+        return error;
+    }
+    keep_predicate(statement, revision, details);
     /* cosign 3 puts the annotations from `cosign sign -a` here; a gate may require them. */
     if (json_is_object(statement->annotations)) {
         json_object_set(details, "annotations", (json_t *)(uintptr_t)statement->annotations);

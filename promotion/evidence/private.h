@@ -56,6 +56,7 @@ struct statement {
     const json_t *predicate;
     const json_t *subject;     /* The statement's entry for the image. */
     const json_t *annotations; /* The subject's annotations; NULL: none. */
+    bool is_shortened;         /* The predicate lacks some members: scan_text.h. */
 };
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/text/commit_id.h"
 #include "promotion/evidence/private.h"
 #include "promotion/evidence/refusal.h"
+#include "promotion/evidence/source_url.h"
 #include "promotion/evidence/trust.h"
 
 #include <string.h>
@@ -22,32 +23,6 @@ static bool starts_with(const char *text, const char *prefix)
 
 /* --- repositories ----------------------------------------------------------------------------- */
 
-struct location {
-    struct bytes host, path;
-    const char *ref; /* NULL: there is none. */
-};
-
-/* Reads git+https://host/path.git@ref, ssh://git@host/path, git@host:path and host/path. */
-static struct location locate(const char *url)
-{
-    size_t size = strcspn(url, ":/");
-    bool has_scheme = starts_with(url + size, "://");
-    const char *host = has_scheme ? url + size + strlen("://") : url, *path;
-    struct location location;
-
-    size = strcspn(host, "/@");
-    host += host[size] == '@' ? size + 1 : 0;
-    size = strcspn(host, has_scheme ? "/" : "/:");
-    path = host + size + (host[size] != '\0');
-    size = strcspn(path, "@");
-    location = (struct location){.host = bytes_of(host, strcspn(host, "/:")),
-                                 .path = bytes_of(path, size),
-                                 .ref = path[size] != '\0' ? path + size + 1 : NULL};
-    location.path.size -= bytes_ends_with(location.path, BYTES_LITERAL("/"));
-    location.path.size -= bytes_ends_with(location.path, BYTES_LITERAL(".git")) ? 4 : 0;
-    return location;
-}
-
 static bool is_same_name(struct bytes a, struct bytes b)
 {
     return a.size == b.size && strncasecmp((const char *)a.data, (const char *)b.data, a.size) == 0;
@@ -57,11 +32,12 @@ static bool is_same_name(struct bytes a, struct bytes b)
  * their address. The issuer of the login has the real one. */
 static bool is_certified_repository(const char *url, const struct signer *signer)
 {
-    struct location claimed = locate(url), certified = locate(signer->run.claims[CI_REPOSITORY]);
+    struct source_url claimed = source_url_read(url);
+    struct source_url certified = source_url_read(signer->run.claims[CI_REPOSITORY]);
 
     return is_same_name(claimed.path, certified.path) &&
            (is_same_name(claimed.host, certified.host) ||
-            is_same_name(claimed.host, locate(signer->issuer).host));
+            is_same_name(claimed.host, source_url_read(signer->issuer).host));
 }
 
 /* --- one claim -------------------------------------------------------------------------------- */
@@ -101,7 +77,7 @@ static bool agrees(enum ci_claim claim, const char *said, const struct signer *s
         return true;
     }
     if (claim == CI_REPOSITORY) {
-        const char *ref = locate(said).ref;
+        const char *ref = source_url_read(said).ref;
 
         /* A build from local files may list only its base image. */
         return starts_with(said, "pkg:docker/") ||
@@ -180,7 +156,7 @@ static enum error check_dependency(const json_t *dependency, const struct signer
                                    struct refusal *refusal)
 {
     const char *uri = json_member_string(dependency, "uri");
-    const char *ref = uri != NULL ? locate(uri).ref : NULL;
+    const char *ref = uri != NULL ? source_url_read(uri).ref : NULL;
     const json_t *digest = json_object_get(dependency, "digest");
     const char *commit = json_member_string(digest, "gitCommit");
 

@@ -13,9 +13,9 @@
 #include "promotion/evidence/payload.h"
 #include "promotion/evidence/private.h"
 #include "promotion/evidence/refusal.h"
-#include "promotion/evidence/report.h"
 #include "promotion/evidence/source.h"
 #include "promotion/evidence/statement.h"
+#include "promotion/reports/scan_report.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -186,15 +186,22 @@ static void add_item(struct reader *reader, json_t *item_taken)
 
 /* --- SBOMs ------------------------------------------------------------------------------------ */
 
-static void set_purl(json_t *item, struct bytes span)
+static void set_purl_text(json_t *item, const char *purl)
 {
     struct package_url url;
-    struct text purl;
 
-    set_text(item, "purl", text_of(span, &purl));
-    if (package_url_read(purl.data, &url)) {
+    set_text(item, "purl", bytes_of_string(purl));
+    if (package_url_read(purl, &url)) {
         set_text(item, "type", bytes_of_string(url.type));
     }
+}
+
+static void set_purl(json_t *item, struct bytes span)
+{
+    struct text purl;
+
+    (void)text_of(span, &purl);
+    set_purl_text(item, purl.data);
 }
 
 static void add_spdx_package(struct reader *reader, struct bytes package)
@@ -323,23 +330,20 @@ static enum error read_sbom(struct reader *reader, struct bytes document, struct
     return OK;
 }
 
-json_t *reading_of_installed(struct bytes installed, const struct reading_filter *filter)
+json_t *reading_of_packages(const struct scan_report *report, const struct reading_filter *filter)
 {
     struct reader reader = {.filter = filter};
-    ptrdiff_t end;
 
     begin(&reader, "sbom");
-    while ((end = bytes_find(installed, '\n')) >= 0) {
-        struct bytes line = bytes_slice(installed, 0, (size_t)end);
-        ptrdiff_t tab = bytes_find(line, '\t');
+    for (size_t i = 0; i < report->n_packages; i++) {
+        const struct scan_package *package = &report->packages[i];
+        json_t *item =
+            new_item(&reader, bytes_of_string(package->name), bytes_of_string(package->version));
 
-        if (tab > 0) {
-            add_item(&reader, new_item(&reader, bytes_slice(line, 0, (size_t)tab),
-                                       bytes_slice(line, (size_t)tab + 1, line.size)));
-        } else {
-            json_object_set_new(reader.reading, "is_cut", json_true());
+        if (item != NULL && package->purls.first != package->purls.end) {
+            set_purl_text(item, package->purls.first);
         }
-        installed = bytes_slice(installed, (size_t)end + 1, installed.size);
+        add_item(&reader, item);
     }
     return reader.reading;
 }
@@ -415,24 +419,6 @@ static void read_provenance(struct reader *reader, struct bytes predicate)
                                 : json_span_at(predicate, "materials"));
 }
 
-/* --- scan reports ----------------------------------------------------------------------------- */
-
-static enum error read_scan(struct reader *reader, struct bytes predicate, struct refusal *refusal)
-{
-    json_t *tree;
-    enum error error;
-
-    if (reader->filter == NULL || !reader->filter->wants_advisories) {
-        return OK;
-    }
-    error = evidence_json(predicate, "the report", &tree, refusal);
-    if (error == OK) {
-        json_object_set_new(reader->reading, "advisories", report_advisories(tree));
-        json_decref(tree);
-    }
-    return error;
-}
-
 /* --- statements and envelopes ----------------------------------------------------------------- */
 
 /* Checks that the statement is about the subject, and finds its predicate and the type of that. */
@@ -476,9 +462,7 @@ static enum error read_statement(struct reader *reader, struct bytes document,
     if (strcmp(kind, "provenance") == 0) {
         read_provenance(reader, predicate);
     }
-    return strcmp(kind, "sbom") == 0   ? read_sbom(reader, predicate, refusal)
-           : strcmp(kind, "scan") == 0 ? read_scan(reader, predicate, refusal)
-                                       : OK;
+    return strcmp(kind, "sbom") == 0 ? read_sbom(reader, predicate, refusal) : OK;
 }
 
 /* Replace an envelope, or a bundle with one, by the statement in it, which is kept in payload. */

@@ -9,6 +9,7 @@
 /* Attachments as people read them. Nothing is verified here, and no gate uses it. Any thread. */
 
 struct digest;
+struct scan_report;
 
 constexpr int READING_TEXT_MAX = 500; /* Bytes; longer texts end in an ellipsis. */
 
@@ -20,9 +21,6 @@ constexpr int READING_VALUES_MAX = 200000;
 struct reading_filter {
     bool (*keeps)(void *data, json_t *item);
     void *data;
-    /* Also read the "advisories" of a scan report, which takes a tree of up to EVIDENCE_VALUES_MAX
-     * values. */
-    bool wants_advisories;
 };
 
 /* The kind of attachment that a media type or predicate type announces: "sbom", "provenance",
@@ -40,7 +38,7 @@ enum error reading_make(struct bytes content, const struct digest *subject,
  * overwritten. ERROR_INVALID with a sentence. */
 enum error reading_unwrap(struct bytes content, const struct digest *subject, struct buffer *out,
                           struct reason *why);
-/* Like reading_make(), for a scanner's packages (SCAN_INSTALLED_MAX in scan_result.h). */
-json_t *reading_of_installed(struct bytes installed, const struct reading_filter *filter);
+/* Like reading_make(), for the packages in a scanner's report. */
+json_t *reading_of_packages(const struct scan_report *report, const struct reading_filter *filter);
 
 #endif

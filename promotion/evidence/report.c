@@ -4,116 +4,44 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "promotion/evidence/refusal.h"
-#include "promotion/evidence/scan_gaps.h"
-#include "promotion/evidence/scan_list.h"
-#include "promotion/evidence/scan_modules.h"
-#include "promotion/evidence/scan_tools.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/readers.h"
+#include "promotion/reports/scan_builder.h"
+#include "promotion/reports/scan_gaps.h"
 
 #include <stdio.h>
-#include <string.h>
-#include <strings.h>
 
-/* The details of a scan report that a fact keeps: its time, the scanner, and each vulnerability
- * with its package in a short text, by severity and by whether there is a fix:
- *
- *   {"time": "...Z", "dbTime": "...Z", "scanner": "pkg:github/aquasecurity/trivy",
- *    "aliases": {"GHSA-jfh8-c2jp-5v3q": ["CVE-2021-44228"]}, "versions": {"openssl": ["3.0.1"]},
- *    "vulnerabilities": {"critical": {"fixable": ["CVE-2026-1111 openssl"], "unfixable": []},
- *                        "low": {"fixable": 4012, "unfixable": []}, ..},
- *    "fixes": {"critical": ["3.0.12"]},
- *    "truncated": true, "unnamed": {"CVE-2026-": "1111 1112 "},
- *    "nothing": "Trivy found no packages that it knows", "incomplete": [...]}
- *
- * A number stands for a list that is too long to keep, and "truncated" marks a report with such
- * lists. Their ids are in "unnamed", unless there are too many of them, too. "nothing": the scanner
- * found nothing to scan, so its empty result is no proof. "fixes" has the fixed versions of the
- * first fixable entries, in their order; "": unknown. For "incomplete", see scan_gaps.h,
- * and for "modules", scan_modules.h.
- *
- * It reads in-toto's vulns v0.1 and v0.2, and the results of the tools in forms[], as cosign's vuln
- * holds them or signed as they are. Reports in other formats are refused: a report that is not
+/* This reads in-toto's vulns v0.1 and v0.2, and the results of the tools in forms[], as cosign's
+ * vuln holds them or signed as they are. Reports in other formats are refused: a report that is not
  * understood must not look clean. */
 
 /* Times are stored as clock_format() writes them. */
-void report_set_time(json_t *details, const char *key, const json_t *value)
+bool report_take_time(json_t *details, const char *key, const json_t *value)
 {
-    const char *text = json_string_value(value);
     char utc[CLOCK_TEXT_MAX];
     uint64_t time_ms;
 
-    if (text != NULL && clock_parse(bytes_of_string(text), &time_ms) == OK) {
-        clock_format(time_ms, utc);
-        json_object_set_new(details, key, json_string(utc));
+    if (clock_parse(json_bytes(value), &time_ms) != OK) {
+        return false;
     }
+    clock_format(time_ms, utc);
+    json_object_set_new(details, key, json_string(utc));
+    return true;
 }
 
-/* --- in-toto vulns ---------------------------------------------------------------------------- */
-
-/* True if an annotation says that there is no fix. Scanners have different ones. Without any, a fix
- * is assumed to exist, which is the stricter choice. */
-static bool says_unfixable(const json_t *annotations)
+/* Go programs, such as cosign, write the first day of the year 1 for a time that was not set. */
+static bool is_stated(const json_t *time)
 {
-    const json_t *entry, *value;
-    const char *key;
-    size_t i;
-
-    json_array_foreach(annotations, i, entry)
-    {
-        json_object_foreach((json_t *)(uintptr_t)entry, key, value)
-        {
-            if (strcasecmp(key, "fixedVersion") == 0 || strcasecmp(key, "fixed_version") == 0) {
-                return json_string_length(value) == 0;
-            }
-        }
-    }
-    return false;
+    return json_is_string(time)
+               ? json_string_length(time) > 0 &&
+                     !bytes_starts_with(json_bytes(time), BYTES_LITERAL("0001-01-01T"))
+               : time != NULL && !json_is_null(time);
 }
 
-/* The first annotation with one of the names, which end with NULL. */
-static const char *annotation_of(const json_t *annotations, const char *const *names)
+void report_set_time(json_t *details, const char *key, const json_t *value)
 {
-    const json_t *entry;
-    size_t i, k;
-
-    json_array_foreach(annotations, i, entry)
-    {
-        for (k = 0; names[k] != NULL; k++) {
-            if (json_member_string(entry, names[k]) != NULL) {
-                return json_member_string(entry, names[k]);
-            }
-        }
-    }
-    return NULL;
-}
-
-static void read_in_toto(struct scan_list *list, const json_t *result)
-{
-    static const char *const packages[] = {"package", "pkgName", "component", "purl", NULL};
-    static const char *const fixes[] = {"fixedVersion", "fixed_version", NULL};
-    static const char *const versions[] = {"version", "installedVersion", "packageVersion", NULL};
-    const json_t *entry;
-    size_t i;
-
-    json_array_foreach(result, i, entry)
-    {
-        /* The text of v0.1 wraps each entry in an object, its example does not. */
-        const json_t *one = json_object_get(entry, "vulnerability") != NULL
-                                ? json_object_get(entry, "vulnerability")
-                                : entry;
-        const json_t *annotations = json_object_get(one, "annotations");
-
-        scan_list_add(list,
-                      &(struct vulnerability){
-                          .id = json_member_string(one, "id"),
-                          .package = annotation_of(annotations, packages),
-                          .version = annotation_of(annotations, versions),
-                          .aliases = {json_object_get(one, "aliases")},
-                          .severity = severity_worst(json_object_get(one, "severity")),
-                          .fixed_in = annotation_of(annotations, fixes),
-                          .is_fixable = !says_unfixable(annotations),
-                          .advisory.score = severity_score(json_object_get(one, "severity"))});
+    if (!report_take_time(details, key, value) && is_stated(value) &&
+        json_object_get(details, key) == NULL) {
+        json_object_set_new(details, key, json_string(REPORT_TIME_UNREADABLE));
     }
 }
 
@@ -183,7 +111,7 @@ static bool is_of_in_toto(const json_t *result)
 static const struct form {
     const char *name, *uri;
     bool (*is_one)(const json_t *result);
-    void (*read)(struct scan_list *list, const json_t *result);
+    void (*read)(struct scan_builder *builder, const json_t *result);
 } forms[] = {
     {"GitLab", "https://gitlab.com", is_of_gitlab, scan_read_gitlab},
     {"Snyk", "pkg:github/snyk/cli", is_of_snyk, scan_read_snyk},
@@ -192,7 +120,7 @@ static const struct form {
     {"Grype", "pkg:github/anchore/grype", is_of_grype, scan_read_grype},
     {"OSV-Scanner", "pkg:github/google/osv-scanner", is_of_osv, scan_read_osv},
     {"Trivy", "pkg:github/aquasecurity/trivy", is_of_trivy, scan_read_trivy},
-    {"in-toto", "", is_of_in_toto, read_in_toto},
+    {"in-toto", "", is_of_in_toto, scan_read_in_toto},
 };
 
 static const struct form *form_of(const json_t *result)
@@ -253,7 +181,7 @@ bool report_recognise(const json_t *predicate, char *text, size_t size)
 }
 
 /* Refuse the format, naming it and the supported ones. */
-static void refuse_form(struct scan_list *list, const json_t *result)
+static void refuse_form(struct scan_builder *builder, const json_t *result)
 {
     static const char wanted[] = "attach the JSON of Trivy, Grype, OSV-Scanner, Snyk or Clair, or "
                                  "in-toto's vulns";
@@ -273,7 +201,7 @@ static void refuse_form(struct scan_list *list, const json_t *result)
     } else {
         snprintf(text, sizeof text, "its form is unknown: %s", wanted);
     }
-    scan_list_refuse(list, text);
+    scan_builder_refuse(builder, text);
 }
 
 /* --- the whole report ------------------------------------------------------------------------- */
@@ -286,29 +214,80 @@ const char *report_scanner(const json_t *scanner)
     return form != NULL ? form->uri : uri != NULL ? uri : "";
 }
 
-/* Take it from the statement, or from Grype's result: descriptor.db.status.built, in older versions
- * descriptor.db.built. */
-static void set_database_time(json_t *details, const json_t *scanner)
+/* The times of the database in Grype's result (descriptor.db.status.built, in older versions
+ * descriptor.db.built), and in the statement. The caller owns the list. */
+static json_t *database_times(const json_t *scanner)
 {
     const json_t *database =
         json_object_get(json_object_get(result_of(scanner), "descriptor"), "db");
 
-    report_set_time(details, "dbTime", json_object_get(database, "built"));
-    report_set_time(details, "dbTime",
-                    json_object_get(json_object_get(database, "status"), "built"));
-    report_set_time(details, "dbTime",
-                    json_object_get(json_object_get(scanner, "db"), "lastUpdate"));
+    return json_pack("[O*, O*, O*]", json_object_get(database, "built"),
+                     json_object_get(json_object_get(database, "status"), "built"),
+                     json_object_get(json_object_get(scanner, "db"), "lastUpdate"));
 }
 
-/* Take it from the statement, or from the results of Trivy, Grype and GitLab. */
+static void set_database_time(json_t *details, const json_t *scanner)
+{
+    json_t *times = database_times(scanner);
+
+    for (size_t i = 0; i < json_array_size(times); i++) {
+        (void)report_take_time(details, "dbTime", json_array_get(times, i));
+    }
+    json_decref(times);
+}
+
+/* GitLab's schema demands UTC, written without a zone. Returns a new reference, or NULL. */
+static json_t *time_of_gitlab(json_t *time)
+{
+    json_t *with_zone = json_is_string(time) ? json_sprintf("%sZ", json_string_value(time)) : NULL;
+    uint64_t time_ms;
+
+    if (clock_parse(json_bytes(with_zone), &time_ms) == OK) {
+        return with_zone;
+    }
+    json_decref(with_zone);
+    return json_incref(time);
+}
+
+/* The times of the scan in the results of Trivy, Grype and GitLab, and in the statement. The caller
+ * owns the list. */
+static json_t *scan_times(const json_t *predicate, const json_t *result)
+{
+    return json_pack("[O*, O*, o*, O*]", json_object_get(result, "CreatedAt"),
+                     json_object_get(json_object_get(result, "descriptor"), "timestamp"),
+                     time_of_gitlab(json_object_get(json_object_get(result, "scan"), "end_time")),
+                     json_object_get(json_object_get(predicate, "metadata"), "scanFinishedOn"));
+}
+
 static void set_time(json_t *details, const json_t *predicate, const json_t *result)
 {
-    report_set_time(details, "time", json_object_get(result, "CreatedAt"));
-    report_set_time(details, "time",
-                    json_object_get(json_object_get(result, "descriptor"), "timestamp"));
-    report_set_time(details, "time", json_object_get(json_object_get(result, "scan"), "end_time"));
-    report_set_time(details, "time",
-                    json_object_get(json_object_get(predicate, "metadata"), "scanFinishedOn"));
+    json_t *times = scan_times(predicate, result);
+
+    for (size_t i = 0; i < json_array_size(times); i++) {
+        report_set_time(details, "time", json_array_get(times, i));
+    }
+    json_decref(times);
+}
+
+/* Takes the list. */
+static void set_earliest(json_t *details, const char *key, json_t *times)
+{
+    for (size_t i = 0; i < json_array_size(times); i++) {
+        const json_t *time = json_array_get(times, i);
+        uint64_t time_ms, kept_ms;
+
+        if (clock_parse(json_member_bytes(details, key), &kept_ms) != OK ||
+            (clock_parse(json_bytes(time), &time_ms) == OK && time_ms < kept_ms)) {
+            report_set_time(details, key, time);
+        }
+    }
+    json_decref(times);
+}
+
+void report_date_strictly(const json_t *predicate, const json_t *scanner, json_t *details)
+{
+    set_earliest(details, "time", scan_times(predicate, result_of(scanner)));
+    set_earliest(details, "dbTime", database_times(scanner));
 }
 
 /* A report cannot show that it has no gap, so it never gets an empty list. */
@@ -323,55 +302,19 @@ static void set_gaps(json_t *details, const json_t *result)
     json_decref(gaps);
 }
 
-enum error report_vulnerabilities(const json_t *predicate, const json_t *scanner, json_t *details,
-                                  struct refusal *refusal)
+void report_vulnerabilities(const json_t *predicate, const json_t *scanner,
+                            struct scan_builder *builder, json_t *summary)
 {
     const json_t *result = result_of(scanner);
     const struct form *form = form_of(result);
-    struct scan_list list;
 
-    scan_list_open(&list, refusal);
     if (form != NULL) {
-        form->read(&list, result);
+        form->read(builder, result);
     } else {
-        refuse_form(&list, result);
+        refuse_form(builder, result);
     }
-    json_object_set_new(details, "scanner", json_string(report_scanner(scanner)));
-    set_time(details, predicate, result);
-    set_database_time(details, scanner);
-    set_gaps(details, result);
-    scan_modules_add(result, details);
-    return scan_list_close(&list, details);
-}
-
-static void add_advisories(const json_t *scanner, json_t *set)
-{
-    const struct form *form = form_of(result_of(scanner));
-    struct refusal refusal;
-    struct scan_list list;
-    json_t *details;
-
-    if (form == NULL) {
-        return;
-    }
-    scan_list_open(&list, &refusal);
-    list.advisories = set;
-    form->read(&list, result_of(scanner));
-    details = json_object();
-    (void)!scan_list_close(&list, details); /* Gates refuse what is malformed. */
-    json_decref(details);
-}
-
-json_t *report_advisories(const json_t *predicate)
-{
-    const json_t *scanner = json_object_get(predicate, "scanner");
-    json_t *set = json_object();
-    size_t i;
-
-    add_advisories(scanner != NULL ? scanner : predicate, set);
-    json_array_foreach(json_object_get(predicate, "scanners"), i, scanner)
-    {
-        add_advisories(scanner, set);
-    }
-    return set;
+    json_object_set_new(summary, "scanner", json_string(report_scanner(scanner)));
+    set_time(summary, predicate, result);
+    set_database_time(summary, scanner);
+    set_gaps(summary, result);
 }

@@ -2,16 +2,16 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/hex.h"
 #include "base/json.h"
+#include "base/text/package_url.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/license.h"
 #include "promotion/evidence/payload.h"
 #include "promotion/evidence/refusal.h"
 #include "promotion/evidence/report.h"
 
-#include <ctype.h>
 #include <stdio.h>
+#include <string.h>
 #include <strings.h>
 
 /* The details of an SBOM that a fact keeps:
@@ -19,8 +19,9 @@
  *   {"format": "spdx", "time": "...Z", "packages": ["pkg:deb/debian/openssl@3.0.11", "name@1.0"],
  *    "licenses": {"GPL-3.0-only": "bash"}}
  *
- * packages: the package URL without its qualifiers, as written and, if different, decoded; or name
- * and version. licenses: see license.h.
+ * packages: the package URL without its qualifiers, or else name and version. If they differ from
+ * it, the URL is followed by its normal form, and by that form with each other version that the
+ * SBOM gives the package. licenses: see license.h.
  *
  * CycloneDX also lists files. Those without a version or package URL are the last "files" entries
  * of packages, and are dropped if room runs out; their licenses stay. "filesOmitted" then says that
@@ -34,41 +35,49 @@ struct sbom {
     bool lacks_files; /* See payload_skip_lists(). */
 };
 
-/* Decode a package URL, since people write versions with a plus, not as "1.1.1n-0%2Bdeb11u4". A
- * scope keeps or gets its "%40", which tells it from the version. Returns false if that changes
- * nothing. */
-static bool purl_decode(const char *purl, char text[PACKAGE_MAX + 1])
+/* Add the URL, unless it is among the entries from first on. */
+static void add_url(json_t *list, size_t first, const struct package_url *url)
 {
-    const char *in = purl;
-    char *out = text;
+    char text[PACKAGE_URL_TEXT_MAX];
 
-    while (*in != '\0' && out + 3 < text + PACKAGE_MAX) {
-        char digits[2] = {};
-        uint8_t byte = 0;
-
-        if (*in == '%' && in[1] != '\0') {
-            digits[0] = (char)tolower((unsigned char)in[1]);
-            digits[1] = (char)tolower((unsigned char)in[2]);
-        }
-        if (hex_parse(bytes_of(digits, 2), &byte, 1) && byte > ' ' && byte < 0x7f && byte != '@') {
-            *out++ = (char)byte;
-            in += 3;
-        } else if (in > purl && in[-1] == '/' && *in == '@') {
-            memcpy(out, "%40", 3);
-            out += 3;
-            in++;
-        } else {
-            *out++ = *in++;
+    package_url_write(url, text);
+    for (size_t i = first; i < json_array_size(list); i++) {
+        if (bytes_equal_string(json_bytes(json_array_get(list, i)), text)) {
+            return;
         }
     }
-    *out = '\0';
-    return strcmp(purl, text) != 0;
+    json_array_append_new(list, json_string(text));
+}
+
+/* People write versions as the package manager prints them, with the epoch. Tools move that into a
+ * qualifier, or have it only in the SBOM's own field for the version, which may be NULL. */
+static void add_spellings(json_t *list, size_t first, const char *purl, const char *version)
+{
+    struct package_url url, other;
+    char epoch[PACKAGE_URL_MAX];
+
+    if (!package_url_read_normal(purl, &url)) {
+        return;
+    }
+    add_url(list, first, &url);
+    other = url;
+    if (package_url_qualifier(purl, "epoch", epoch) && epoch[0] != '\0' &&
+        strchr(url.version, ':') == NULL &&
+        snprintf(other.version, sizeof other.version, "%s:%s", epoch, url.version) <
+            PACKAGE_URL_MAX) {
+        add_url(list, first, &other);
+    }
+    if (version != NULL && version[0] != '\0' &&
+        snprintf(other.version, sizeof other.version, "%s", version) < PACKAGE_URL_MAX) {
+        add_url(list, first, &other);
+    }
 }
 
 static void add_package(struct sbom *sbom, json_t *list, const char *purl, const char *name,
                         const char *version)
 {
-    char text[PACKAGE_MAX + 1], decoded[PACKAGE_MAX + 1];
+    size_t first = json_array_size(list);
+    char text[PACKAGE_MAX + 1];
 
     if (purl != NULL) {
         snprintf(text, sizeof text, "%.*s", (int)strcspn(purl, "?#"), purl);
@@ -82,32 +91,38 @@ static void add_package(struct sbom *sbom, json_t *list, const char *purl, const
     if (json_array_append_new(list, json_string(text)) != 0) {
         json_array_append_new(list, json_string(purl != NULL ? purl : name));
     }
-    if (purl != NULL && purl_decode(text, decoded)) {
-        json_array_append_new(list, json_string(decoded));
-    }
+    add_spellings(list, first, purl, version);
 }
 
 /* --- SPDX ------------------------------------------------------------------------------------- */
 
+/* SPDX also allows the type's full URI, "http://spdx.org/rdf/references/purl". */
+static bool is_purl_type(const char *type)
+{
+    const char *slash = strrchr(type, '/');
+
+    return strcasecmp(slash != NULL ? slash + 1 : type, "purl") == 0;
+}
+
 /* Add a package by its URLs, or by its name if it has none. */
 static void add_spdx(struct sbom *sbom, const json_t *package, const char *name)
 {
+    const char *version = json_member_string(package, "versionInfo");
     const json_t *reference;
     size_t i, n = 0;
 
     json_array_foreach(json_object_get(package, "externalRefs"), i, reference)
     {
         const char *type = json_member_string(reference, "referenceType");
-
         const char *purl = json_member_string(reference, "referenceLocator");
 
-        if (type != NULL && purl != NULL && strcmp(type, "purl") == 0) {
-            add_package(sbom, sbom->packages, purl, name, NULL);
+        if (type != NULL && purl != NULL && is_purl_type(type)) {
+            add_package(sbom, sbom->packages, purl, name, version);
             n++;
         }
     }
     if (n == 0) {
-        add_package(sbom, sbom->packages, NULL, name, json_member_string(package, "versionInfo"));
+        add_package(sbom, sbom->packages, NULL, name, version);
     }
 }
 

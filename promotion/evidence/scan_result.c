@@ -5,13 +5,14 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "promotion/evidence/advisories.h"
-#include "promotion/evidence/evidence.h"
 #include "promotion/evidence/private.h"
 #include "promotion/evidence/refusal.h"
 #include "promotion/evidence/report.h"
-#include "promotion/evidence/scan_gaps.h"
+#include "promotion/evidence/scan_trim.h"
 #include "promotion/evidence/statement.h"
+#include "promotion/reports/scan_builder.h"
+#include "promotion/reports/scan_gaps.h"
+#include "promotion/reports/scan_report.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +22,7 @@
  *
  *   a result:  {"scanner": {"uri", "version", "db": {"lastUpdate"}, "result": the tool's JSON},
  *               "metadata": {"scanFinishedOn", "system", "packages", "installed", "packageList",
- *                            "nothing", "incomplete", "advisories"}}
+ *                            "nothing", "incomplete"}}
  *   the same:  {"scanner": {"version", "db": {"lastUpdate"}}}, and each subject has
  *              "annotations": {"findings": fingerprint} */
 
@@ -29,23 +30,13 @@
 #define PAYLOAD_TYPE   "application/vnd.in-toto+json"
 constexpr int NOTHING_MAX = 200;
 
-/* The members of a report from which scan_tools.c reads the findings, at any depth. The rest,
- * mostly descriptions and links, is nine tenths of it. */
-static const char *const read_of_trivy[] = {
-    "SchemaVersion", "Results",          "Class", "Vulnerabilities", "VulnerabilityID",
-    "PkgName",       "PkgIdentifier",    "PURL",  "VendorIDs",       "Severity",
-    "FixedVersion",  "InstalledVersion", NULL};
-static const char *const read_of_grype[] = {
-    "matches",  "distro",     "name",    "vulnerability", "artifact", "fix",
-    "state",    "id",         "version", "versions",      "purl",     "relatedVulnerabilities",
-    "severity", "advisories", NULL};
-
 static const struct tool {
     const char *name, *uri;
-    const char *const *members;
-} tools[] = {{"trivy", "pkg:github/aquasecurity/trivy", read_of_trivy},
-             {"grype", "pkg:github/anchore/grype", read_of_grype},
-             {NULL, NULL, NULL}};
+    json_t *(*trim)(const json_t *report);
+    bool names_groups; /* Its findings say "org.yaml:snakeyaml", and not "snakeyaml". */
+} tools[] = {{"trivy", "pkg:github/aquasecurity/trivy", scan_trim_trivy, true},
+             {"grype", "pkg:github/anchore/grype", scan_trim_grype, false},
+             {}};
 
 const char *scan_tool_uri(const char *name)
 {
@@ -58,41 +49,6 @@ const char *scan_tool_uri(const char *name)
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
-
-static bool is_among(const char *const *names, const char *name)
-{
-    while (*names != NULL && strcmp(*names, name) != 0) {
-        names++;
-    }
-    return *names != NULL;
-}
-
-static json_t *copy_members(const json_t *value, const char *const *members)
-{
-    json_t *source = (json_t *)(uintptr_t)value, *copy, *part;
-    const char *key;
-    size_t i;
-
-    if (json_is_array(value)) {
-        copy = json_array();
-        json_array_foreach(value, i, part)
-        {
-            json_array_append_new(copy, copy_members(part, members));
-        }
-        return copy;
-    }
-    if (!json_is_object(value)) {
-        return json_incref(source);
-    }
-    copy = json_object();
-    json_object_foreach(source, key, part)
-    {
-        if (is_among(members, key)) {
-            json_object_set_new(copy, key, copy_members(part, members));
-        }
-    }
-    return copy;
-}
 
 static json_t *time_json(uint64_t time_ms)
 {
@@ -122,40 +78,24 @@ static json_t *subject_json(const struct digest *digest)
     return json_pack("{s:{s:s}}", "digest", digest_algorithm_name(digest->algorithm), hex);
 }
 
-/* NULL for none. Advisories must not take the room that the findings, in `result`, need. */
-static json_t *advisories_json(const json_t *report, const json_t *result)
-{
-    json_t *set, *packed;
-
-    if (json_dumpb(result, NULL, 0, JSON_COMPACT) > SCAN_STATEMENT_MAX / 3) {
-        return NULL;
-    }
-    set = report_advisories(report);
-    packed = advisories_pack(set);
-    json_decref(set);
-    return packed;
-}
-
 json_t *scan_result_statement(const struct scan_run *run)
 {
     const struct tool *tool = tools;
-    json_t *result;
 
     while (tool->name != NULL && strcmp(tool->name, run->tool) != 0) {
         tool++;
     }
     PRE(tool->name != NULL);
-    result = copy_members(run->report, tool->members);
     return json_pack("{s:s, s:[o], s:s, s:{s:{s:s, s:s, s:{s:o}, s:o},"
-                     " s:{s:o, s:s, s:I, s:s*, s:o*, s:s*, s:o*, s:o*}}}",
+                     " s:{s:o, s:s, s:I, s:s*, s:o*, s:s*, s:o*}}}",
                      "_type", STATEMENT_TYPE, "subject", subject_json(&run->subject),
                      "predicateType", SCAN_RESULT_TYPE, "predicate", "scanner", "uri", tool->uri,
                      "version", run->tool_version, "db", "lastUpdate", time_json(run->database_ms),
-                     "result", result, "metadata", "scanFinishedOn", time_json(run->finished_ms),
-                     "system", run->system, "packages", (json_int_t)run->n_packages, "installed",
-                     run->installed, "packageList", digest_json(&run->packages), "nothing",
-                     run->nothing, "incomplete", json_deep_copy(run->gaps), "advisories",
-                     advisories_json(run->report, result));
+                     "result", tool->trim(run->report), "metadata", "scanFinishedOn",
+                     time_json(run->finished_ms), "system", run->system, "packages",
+                     (json_int_t)run->n_packages, "installed", run->installed, "packageList",
+                     digest_json(&run->packages), "nothing", run->nothing, "incomplete",
+                     json_deep_copy(run->gaps));
 }
 
 json_t *scan_same_statement(const struct scan_unchanged_list *same)
@@ -172,62 +112,6 @@ json_t *scan_same_statement(const struct scan_unchanged_list *same)
     return json_pack("{s:s, s:o, s:s, s:{s:{s:s, s:{s:o}}}}", "_type", STATEMENT_TYPE, "subject",
                      subjects, "predicateType", SCAN_SAME_TYPE, "predicate", "scanner", "version",
                      same->tool_version, "db", "lastUpdate", time_json(same->database_ms));
-}
-
-/* --- fingerprints ----------------------------------------------------------------------------- */
-
-constexpr int HASH_SIZE = 32;
-
-static int compare_hashes(const void *a, const void *b)
-{
-    return memcmp(a, b, HASH_SIZE);
-}
-
-/* Hash the value under its name. Lists count as sets: Grype sorts by a risk that changes daily. */
-static void hash_value(const char *name, const json_t *value, uint8_t out[HASH_SIZE])
-{
-    size_t n = 0, i;
-    uint8_t *parts =
-        memory_alloc_array(json_array_size(value) + json_object_size(value) + 1, HASH_SIZE);
-    char head[48];
-    struct hasher hasher;
-    struct digest digest;
-    const char *key;
-    json_t *part;
-
-    json_array_foreach(value, i, part)
-    {
-        hash_value("", part, parts + HASH_SIZE * n++);
-    }
-    json_object_foreach((json_t *)(uintptr_t)value, key, part)
-    {
-        hash_value(key, part, parts + HASH_SIZE * n++);
-    }
-    qsort(parts, n, HASH_SIZE, compare_hashes);
-    snprintf(head, sizeof head, "%d %lld %zu ", (int)json_typeof(value),
-             (long long)json_integer_value(value), strlen(name));
-    hasher_init(&hasher, DIGEST_SHA256);
-    hasher_update(&hasher, bytes_of_string(head));
-    hasher_update(&hasher, bytes_of_string(name));
-    hasher_update(&hasher,
-                  json_is_string(value) ? json_bytes(value) : bytes_of(parts, n * HASH_SIZE));
-    hasher_peek(&hasher, &digest);
-    free(parts);
-    memcpy(out, digest.raw, HASH_SIZE);
-}
-
-void scan_fingerprint(const json_t *details, struct digest *out)
-{
-    json_t *findings = json_object();
-
-    json_object_update(findings, (json_t *)(uintptr_t)details);
-    json_object_del(findings, "time");
-    json_object_del(findings, "dbTime");
-    json_object_del(findings, "advisories"); /* A stored result, or that of a worker without
-                                                "records_gaps", may have none. */
-    *out = (struct digest){.algorithm = DIGEST_SHA256, .size = HASH_SIZE};
-    hash_value("", findings, out->raw);
-    json_decref(findings);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -275,14 +159,6 @@ static enum error read_metadata(const json_t *metadata, struct scan_reduced *out
          out->packages.algorithm != DIGEST_SHA256)) {
         return fail(why, ERROR_INVALID, "metadata.packageList must be a SHA-256 digest");
     }
-    out->installed = json_member_bytes(metadata, "installed");
-    if (out->installed.size > SCAN_INSTALLED_MAX) {
-        return fail(why, ERROR_INVALID, "metadata.installed may have at most %zu KiB",
-                    SCAN_INSTALLED_MAX >> 10);
-    }
-    if (out->installed.size == 0 && n_packages > 0) {
-        out->installed = BYTES_LITERAL(SCAN_INSTALLED_CUT);
-    }
     out->n_packages = (uint64_t)n_packages;
     copy_label(out->system, SCAN_LABEL_MAX, json_member_bytes(metadata, "system"));
     return OK;
@@ -296,30 +172,30 @@ static void note_nothing(const json_t *metadata, struct scan_reduced *result)
 
     copy_label(text, NOTHING_MAX, json_member_bytes(metadata, "nothing"));
     if (*text != '\0') {
-        json_object_set_new(result->details, "nothing", json_string(text));
-    } else if (result->n_packages == 0 && json_object_get(result->details, "nothing") == NULL) {
-        json_object_set_new(result->details, "nothing",
+        json_object_set_new(result->summary, "nothing", json_string(text));
+    } else if (result->n_packages == 0 && json_object_get(result->summary, "nothing") == NULL) {
+        json_object_set_new(result->summary, "nothing",
                             json_string("the scanner found no packages that it knows"));
     } else if (result->n_packages > 0 && strcmp(result->tool, "grype") == 0) {
         /* Its report on a clean image without a system looks like one on nothing. */
-        json_object_del(result->details, "nothing");
+        json_object_del(result->summary, "nothing");
     }
 }
 
 /* Only the worker knows all gaps, so the report alone does not make a list. A reason that this
  * version does not know is refused, since leaving it out would make the result look complete. */
-static enum error note_gaps(const json_t *metadata, json_t *details, struct reason *why)
+static enum error note_gaps(const json_t *metadata, json_t *summary, struct reason *why)
 {
     const json_t *given = json_object_get(metadata, "incomplete"), *entry;
     enum scan_gap gap;
     size_t i;
 
     if (given == NULL) {
-        json_object_del(details, "incomplete");
+        json_object_del(summary, "incomplete");
         return OK;
     }
-    if (json_object_get(details, "incomplete") == NULL) {
-        json_object_set_new(details, "incomplete", json_array());
+    if (json_object_get(summary, "incomplete") == NULL) {
+        json_object_set_new(summary, "incomplete", json_array());
     }
     json_array_foreach(given, i, entry)
     {
@@ -332,30 +208,73 @@ static enum error note_gaps(const json_t *metadata, json_t *details, struct reas
                         "know: upgrade the nodes before the workers",
                         i + 1);
         }
-        scan_gaps_add(json_object_get(details, "incomplete"), gap, text != NULL ? text : "");
+        scan_gaps_add(json_object_get(summary, "incomplete"), gap, text != NULL ? text : "");
     }
     return json_is_array(given) ? OK
                                 : fail(why, ERROR_INVALID, "metadata.incomplete must be a list");
 }
 
-/* They are packed anew, so that only what is usable is stored. */
-static void note_advisories(const json_t *metadata, json_t *details)
+/* Returns false if the list is not whole: workers of 0.11 end it with an empty name after 128 KiB.
+ */
+static bool add_installed(const struct tool *tool, struct bytes installed,
+                          struct scan_builder *builder)
 {
-    json_t *set = json_object();
+    char *lines = bytes_to_string(installed), *rest = lines;
+    bool is_whole = true;
 
-    advisories_unpack(set, json_object_get(metadata, "advisories"));
-    if (json_object_size(set) > 0) {
-        json_object_set_new(details, "advisories", advisories_pack(set));
+    while (rest != NULL && *rest != '\0' && !scan_builder_has_failed(builder)) {
+        char *version = strsep(&rest, "\n"), *name = strsep(&version, "\t");
+        const char *colon = tool->names_groups ? NULL : strchr(name, ':');
+
+        if (*name != '\0' && version != NULL) {
+            scan_builder_add_installed(builder, colon != NULL ? colon + 1 : name, version);
+        } else {
+            is_whole = false;
+        }
     }
-    json_decref(set);
+    free(lines);
+    return is_whole;
+}
+
+static enum error build_report(const struct tool *tool, const json_t *predicate,
+                               struct scan_reduced *out, struct reason *why)
+{
+    struct bytes installed = json_member_bytes(json_object_get(predicate, "metadata"), "installed");
+    struct scan_builder builder;
+    enum error error;
+
+    scan_builder_open(&builder);
+    report_vulnerabilities(predicate, json_object_get(predicate, "scanner"), &builder,
+                           out->summary);
+    builder.lists_packages = add_installed(tool, installed, &builder) &&
+                             (installed.size > 0 || out->n_packages == 0);
+    error = scan_builder_close(&builder, &out->report, out->summary, why);
+    if (error == ERROR_TOO_LARGE) {
+        reason_prefix(why, "the result is too large");
+    }
+    return error;
+}
+
+static void take_fingerprint(struct scan_reduced *result)
+{
+    json_t *timeless = json_copy(result->summary);
+    struct buffer text;
+
+    json_object_del(timeless, "time");
+    json_object_del(timeless, "dbTime");
+    buffer_init(&text, SCAN_STATEMENT_MAX);
+    json_write(&text, timeless);
+    digest_of(DIGEST_SHA256, buffer_view(&text), &result->fingerprint);
+    buffer_release(&text);
+    json_decref(timeless);
 }
 
 static enum error read_report(const json_t *predicate, struct scan_reduced *out, struct reason *why)
 {
     const json_t *scanner = json_object_get(predicate, "scanner");
+    const json_t *metadata = json_object_get(predicate, "metadata");
     const json_t *report = json_object_get(scanner, "result");
     const struct tool *tool = tools;
-    struct refusal refusal;
     enum error error;
 
     while (tool->name != NULL && strcmp(tool->uri, report_scanner(scanner)) != 0) {
@@ -369,19 +288,24 @@ static enum error read_report(const json_t *predicate, struct scan_reduced *out,
                     "scanner.result must be the JSON of Trivy or Grype, as scanner.uri says");
     }
     snprintf(out->tool, sizeof out->tool, "%s", tool->name);
-    out->details = json_object();
-    error = report_vulnerabilities(predicate, scanner, out->details, &refusal) == OK
-                ? note_gaps(json_object_get(predicate, "metadata"), out->details, why)
-                : fail(why, ERROR_INVALID, "%s", refusal.why.text);
+    out->summary = json_object();
+    error = build_report(tool, predicate, out, why);
+    error = error != OK ? error : note_gaps(metadata, out->summary, why);
     if (error != OK) {
-        json_decref(out->details);
-        out->details = NULL;
+        scan_reduced_release(out);
         return error;
     }
-    note_nothing(json_object_get(predicate, "metadata"), out);
-    note_advisories(json_object_get(predicate, "metadata"), out->details);
-    scan_fingerprint(out->details, &out->findings);
+    CHECK(scan_summary_report(out->summary, &out->digest));
+    note_nothing(metadata, out);
+    take_fingerprint(out);
     return OK;
+}
+
+void scan_reduced_release(struct scan_reduced *result)
+{
+    buffer_release(&result->report);
+    json_decref(result->summary);
+    result->summary = NULL;
 }
 
 enum error scan_result_read(const json_t *statement, const struct digest *subject,
@@ -390,7 +314,7 @@ enum error scan_result_read(const json_t *statement, const struct digest *subjec
     struct statement read;
     struct refusal refusal;
 
-    *out = (struct scan_reduced){.details = NULL};
+    *out = (struct scan_reduced){};
     if (statement_read(statement, subject, &read, &refusal) != OK) {
         return fail(why,
                     strcmp(refusal.code, "SUBJECT_MISMATCH") == 0 ? ERROR_DENIED : ERROR_INVALID,
@@ -486,7 +410,8 @@ enum error scan_envelope_sign(const json_t *statement,
     buffer_release(&payload);
     return fits && buffer_status(out) == OK
                ? OK
-               : fail(why, ERROR_TOO_LARGE, "the findings take more than %zu MiB",
+               : fail(why, ERROR_TOO_LARGE,
+                      "the result is too large: its statement takes more than %zu MiB",
                       SCAN_STATEMENT_MAX >> 20);
 }
 
@@ -526,8 +451,8 @@ enum error scan_envelope_open(struct bytes envelope, struct bytes public_key, js
     }
     json_decref(object);
     if (error == OK) {
-        error = json_parse_foreign(buffer_view(&payload), SCAN_STATEMENT_MAX, EVIDENCE_VALUES_MAX,
-                                   out, why);
+        error = json_parse_foreign(buffer_view(&payload), SCAN_STATEMENT_MAX, SCAN_VALUES_MAX, out,
+                                   why);
     }
     buffer_release(&payload);
     return error;

@@ -15,17 +15,13 @@
 #define SCAN_RESULT_TYPE "https://cosign.sigstore.dev/attestation/vuln/v1"
 #define SCAN_SAME_TYPE   "urn:caisson:scan:same:v1"
 
-constexpr size_t SCAN_STATEMENT_MAX = 12 * 1024 * 1024; /* Bytes. */
+constexpr size_t SCAN_STATEMENT_MAX = 48 * 1024 * 1024; /* Bytes. */
+constexpr size_t SCAN_VALUES_MAX = 2000000;             /* JSON values in a statement. */
 constexpr size_t SCAN_ENVELOPE_MAX = SCAN_STATEMENT_MAX / 3 * 4 + 1024;
 constexpr size_t SCAN_PACKAGES_MAX = 4 * 1024 * 1024; /* A package list, as gzip. */
 constexpr int SCAN_UNCHANGED_MAX = 1000;              /* Images in one statement. */
 constexpr int SCAN_LABEL_MAX =
     64; /* The maximum length of a tool's version, and of a system's name. */
-
-/* The packages of an image, for searches: lines of "NAME\tVERSION\n", which have no other control
- * characters. If some did not fit, the last line is SCAN_INSTALLED_CUT. */
-constexpr size_t SCAN_INSTALLED_MAX = 128 * 1024;
-#define SCAN_INSTALLED_CUT "\t\n"
 
 /* What the results of a tool ("trivy") have as their "scanner"; static. NULL: no such tool. */
 const char *scan_tool_uri(const char *name);
@@ -38,9 +34,10 @@ struct scan_run {
     const char *tool;      /* "trivy", "grype". */
     const char *tool_version;
     uint64_t finished_ms, database_ms;
-    const char *system;     /* "debian 12"; "": none. */
-    uint64_t n_packages;    /* 0: the result is about nothing. */
-    const char *installed;  /* Their names and versions, as above; NULL: unknown. */
+    const char *system;  /* "debian 12"; "": none. */
+    uint64_t n_packages; /* 0: the result is about nothing. */
+    /* Lines of "NAME\tVERSION\n", with no other control characters; NULL: unknown. */
+    const char *installed;
     const char *nothing;    /* Another reason why the result proves nothing; NULL: none. */
     const json_t *gaps;     /* A list as in scan_gaps.h; NULL: it is not known whether any exist. */
     struct digest packages; /* SHA-256 of the package list, as gzip; algorithm 0: none. */
@@ -56,21 +53,21 @@ struct scan_reduced {
     char tool[SCAN_LABEL_MAX + 1], tool_version[SCAN_LABEL_MAX + 1], system[SCAN_LABEL_MAX + 1];
     uint64_t finished_ms, database_ms, n_packages;
     struct digest packages; /* Algorithm 0: none. */
-    struct bytes installed; /* Borrowed from the statement. */
-    /* As in facts (report.c), and "advisories" from advisories_pack() if there are any. The
-     * caller's (json_decref). */
-    json_t *details;
-    struct digest findings; /* scan_fingerprint() of the details. */
+    /* The blob of the report (promotion/reports/scan_report.h), with its SHA-256 and summary. */
+    struct buffer report;
+    struct digest digest;
+    json_t *summary;
+    /* The SHA-256 of the summary without its times. Rows and jobs have it as text. */
+    struct digest fingerprint;
 };
 
-/* ERROR_DENIED: the statement is about another image. ERROR_INVALID: it is no result, or its report
- * is not that of the tool. After an error, out->details is NULL. */
+/* The caller releases out, which holds nothing after an error. ERROR_DENIED: the statement is about
+ * another image. ERROR_INVALID: it is no result, or its report is not that of the tool.
+ * ERROR_TOO_LARGE: the report exceeds SCAN_REPORT_MAX. */
 enum error scan_result_read(const json_t *statement, const struct digest *subject,
                             struct scan_reduced *out, struct reason *why);
-
-/* A SHA-256 that is equal for details with the same findings, whatever their order, times and
- * advisories. Rows and jobs have it as text. */
-void scan_fingerprint(const json_t *details, struct digest *out);
+/* All zero is allowed, and so is a second call. */
+void scan_reduced_release(struct scan_reduced *result);
 
 /* --- "the same": a newer database changed nothing for these images ---------------------------- */
 

@@ -56,8 +56,9 @@ enum error statement_read(const json_t *document, const struct digest *subject,
     char text[DIGEST_TEXT_MAX];
 
     if (!is_statement(document)) {
-        return evidence_refuse(refusal, "STATEMENT_INVALID",
-                               "what is signed is no in-toto statement of version 0.1 or 1");
+        return evidence_refuse(
+            refusal, "STATEMENT_INVALID",
+            "the signed payload is not an in-toto statement of version 0.1 or 1");
     }
     if (!json_is_array(subjects) || json_array_size(subjects) == 0 ||
         json_array_size(subjects) > SUBJECTS_MAX) {
@@ -78,6 +79,7 @@ enum error statement_read(const json_t *document, const struct digest *subject,
     }
     out->predicate_type = json_string_value(type);
     out->predicate = json_object_get(document, "predicate");
+    out->is_shortened = false;
     out->subject = entry;
     out->annotations = json_object_get(entry, "annotations");
     return OK;

@@ -448,8 +448,8 @@ enum error signer_check_time(struct signer *signer, uint64_t now_ms, struct refu
     expiry_ms = expiry_of(signer->grant);
     if (now_ms >= expiry_ms) {
         return evidence_refuse(refusal, is_key ? "KEY_EXPIRED" : "IDENTITY_EXPIRED",
-                               "it is signed by %s, which is not believed since %s; sign again as "
-                               "somebody who is",
+                               "it is signed by %s, which has not been trusted since %s; sign it "
+                               "again as a trusted signer",
                                signer->id, json_member_string(signer->grant, "notAfter"));
     }
     signer->valid_until_ms = expiry_ms != UINT64_MAX ? expiry_ms : 0;

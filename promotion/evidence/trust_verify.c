@@ -11,6 +11,7 @@
 #include "base/text/field_name.h"
 #include "promotion/evidence/authority.h"
 #include "promotion/evidence/certificate.h"
+#include "promotion/evidence/evidence.h"
 #include "promotion/evidence/key.h"
 #include "promotion/evidence/log.h"
 #include "promotion/evidence/refusal.h"
@@ -470,6 +471,7 @@ enum error trust_open(const json_t *document, uint64_t revision, struct trust **
     CHECK(trust->document != NULL);
     trust->identities = json_object_get(trust->document, "identities");
     trust->revision = revision;
+    trust->verifier_revision = EVIDENCE_VERIFIER_REVISION;
     error = open_keys(trust, "keys", &trust->keys, &trust->n_keys, why);
     if (error == OK) {
         error = open_keys(trust, "logs", &trust->logs, &trust->n_logs, why);
@@ -545,8 +547,12 @@ enum error trust_verify(const struct trust *trust, const struct signature_claim 
             out->grant = key->entry;
             out->key = key->key.spki;
             out->has_unread_material = has_material;
-            /* A key needs no entry and no time, but an entry of a trusted log must be right. */
+            /* A key needs no entry and no time, but any that can be checked must be right. */
             error = log_verify(trust, claim, BYTES_NONE, now_ms, &(struct proven){}, refusal);
+            if (error == OK && verification != NULL &&
+                trust->verifier_revision >= EVIDENCE_LEVEL_12_VERIFIER) {
+                error = timestamp_verify(trust, claim, now_ms, &(struct proven){}, refusal);
+            }
             return error == OK ? signer_check_time(out, now_ms, refusal) : error;
         }
     }

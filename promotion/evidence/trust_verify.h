@@ -48,6 +48,9 @@ struct trust {
     json_t *document;
     const json_t *identities; /* Borrowed from document; NULL: none. */
     uint64_t revision;
+    /* The verifier whose rules apply. It starts as EVIDENCE_VERIFIER_REVISION, and may be lowered
+     * while no thread verifies. */
+    uint64_t verifier_revision;
     struct trust_key *keys, *logs;
     struct trust_key *ct_logs; /* A log that cannot be read has no key. */
     struct authority *roots, *timestamps;

@@ -3,8 +3,8 @@
 #include "base/json.h"
 #include "base/text/package_url.h"
 #include "promotion/evidence/evidence.h"
+#include "promotion/evidence/migrations/former_packages.h"
 #include "promotion/evidence/report.h"
-#include "promotion/evidence/scan_list.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,14 +15,17 @@
  * in-toto statement. If a member is still missing, the whole document is invalid, as the
  * specification demands. */
 
-constexpr size_t DOCUMENT_SIZE_MAX = EVIDENCE_DETAILS_MAX - 1024;
+static_assert(VEX_SIZE_MAX + 1024 <= EVIDENCE_PACKAGES_MAX);
+/* The limit below EVIDENCE_LEVEL_12_VERIFIER. */
+constexpr size_t FORMER_SIZE_MAX = EVIDENCE_DETAILS_MAX - 1024;
 
 struct vex_document {
     const json_t *root;
     const char *image;  /* The name of the subject: "registry.example/dev/shop/web"; "": unknown. */
     const char *digest; /* Its SHA-256, in hex; "": none. */
     json_t *statements; /* Those about the image. */
-    json_t *in_modules; /* Those that exempt parts of a package. */
+    json_t *purls;      /* The packages that they name. */
+    json_t *numbers;    /* The index of each of those, by its text. */
     const char *other;  /* A product that is not the image; NULL: none. */
     char why[200];      /* The first error; "": none. */
 };
@@ -120,47 +123,52 @@ static enum product kind_of(const struct vex_document *document, const json_t *c
     return kind == PRODUCT_OTHER && id != NULL ? kind_of_text(document, id) : kind;
 }
 
-/* Add a package. Returns false if no package URL names it. */
-static bool add_package(json_t *packages, const json_t *component)
+/* Add the number of a package to a list. Returns false if no package URL names it. */
+static bool add_package(struct vex_document *document, json_t *list, const json_t *component)
 {
     const char *text = name_of(component);
-    char name[2 * PACKAGE_URL_MAX], arch[PACKAGE_URL_MAX];
     struct package_url url;
-    json_t *versions;
 
     if (text == NULL || !package_url_read(text, &url)) {
         return false;
     }
-    snprintf(name, sizeof name, "%s", url.name);
-    if (package_url_arch(text, arch)) {
-        snprintf(name, sizeof name, "%s?%s", url.name, arch);
+    if (json_object_get(document->numbers, text) == NULL) {
+        json_object_set_new(document->numbers, text,
+                            json_integer((json_int_t)json_array_size(document->purls)));
+        json_array_append_new(document->purls, json_string(text));
     }
-    versions = json_object_get(packages, name);
-    if (versions == NULL) {
-        versions = json_array();
-        json_object_set_new(packages, name, versions);
-    } else if (json_array_size(versions) == 0) {
-        return true; /* All versions are in already. */
-    }
-    if (url.version[0] == '\0') {
-        json_array_clear(versions);
-    } else {
-        json_array_append_new(versions, json_string(scan_version(url.version)));
-    }
+    json_array_append(list, json_object_get(document->numbers, text));
     return true;
 }
 
 /* --- statements ------------------------------------------------------------------------------- */
 
-/* The packages of the image that the statement is about; NULL for the whole image, an empty object
- * for none. is_strict: a part without a package URL stands for the whole image, and the parts of
- * a package count wherever they are. */
-static json_t *packages_of(struct vex_document *document, const json_t *products, bool is_strict)
+bool vex_statement_exempts(const json_t *statement)
 {
-    json_t *packages = json_object();
+    struct bytes status = json_member_bytes(statement, "status");
+
+    return bytes_equal_string(status, "not_affected") || bytes_equal_string(status, "fixed");
+}
+
+/* Takes over the list. */
+static void set_unless_empty(json_t *object, const char *key, json_t *list)
+{
+    if (json_array_size(list) > 0) {
+        json_object_set(object, key, list);
+    }
+    json_decref(list);
+}
+
+/* Narrow the statement to the packages that the products name, unless it is about the whole image.
+ * Returns false if it is about nothing in the image. In a statement against the image, a part
+ * without a package URL stands for the whole, and the parts of a package count wherever they are.
+ */
+static bool set_packages(struct vex_document *document, const json_t *products, json_t *statement)
+{
+    bool is_strict = !vex_statement_exempts(statement), is_whole = json_array_size(products) == 0;
+    json_t *packages = json_array(), *wholes = json_array();
     const json_t *product, *part;
-    bool is_whole = json_array_size(products) == 0;
-    size_t i, k;
+    size_t i, k, n;
 
     json_array_foreach(products, i, product)
     {
@@ -170,20 +178,23 @@ static json_t *packages_of(struct vex_document *document, const json_t *products
         if (kind == PRODUCT_OTHER) {
             document->other = name_of(product);
         } else if (kind == PRODUCT_PACKAGE && json_array_size(parts) == 0) {
-            (void)add_package(packages, product);
+            (void)add_package(document, wholes, product);
         } else if (kind == PRODUCT_IMAGE || is_strict) {
             is_whole = is_whole || json_array_size(parts) == 0;
             json_array_foreach(parts, k, part)
             {
-                is_whole = (!add_package(packages, part) && is_strict) || is_whole;
+                is_whole = (!add_package(document, packages, part) && is_strict) || is_whole;
             }
         }
     }
     if (is_whole) {
-        json_decref(packages);
-        return NULL;
+        json_array_clear(packages);
+        json_array_clear(wholes);
     }
-    return packages;
+    n = json_array_size(packages) + json_array_size(wholes);
+    set_unless_empty(statement, "packages", packages);
+    set_unless_empty(statement, "products", wholes);
+    return is_whole || n > 0;
 }
 
 static bool is_one_of(const char *text, const char *const *names)
@@ -299,16 +310,16 @@ static void add_modules(struct vex_document *document, const json_t *kept, const
         if (kind_of(document, product) != PRODUCT_PACKAGE || name_of(product) == NULL) {
             continue;
         }
-        packages = json_object();
+        packages = json_array();
         json_array_foreach(json_object_get(product, "subcomponents"), k, part)
         {
-            (void)add_package(packages, part);
+            (void)add_package(document, packages, part);
         }
-        if (json_object_size(packages) > 0) {
+        if (json_array_size(packages) > 0) {
             one = json_copy((json_t *)(uintptr_t)kept);
             json_object_set_new(one, "module", json_string(name_of(product)));
             json_object_set(one, "packages", packages);
-            json_array_append_new(document->in_modules, one);
+            json_array_append_new(document->statements, one);
         }
         json_decref(packages);
     }
@@ -317,28 +328,22 @@ static void add_modules(struct vex_document *document, const json_t *kept, const
 /* kept: the statement's ids, time and status. */
 static void add_products(struct vex_document *document, const json_t *kept, const json_t *products)
 {
-    const char *status = json_member_string(kept, "status"), *arch;
     json_t *groups = by_arch(products), *group;
-    bool exempts = strcmp(status, "fixed") == 0 || strcmp(status, "not_affected") == 0;
+    const char *arch;
 
-    if (exempts) {
+    if (vex_statement_exempts(kept)) {
         add_modules(document, kept, products);
     }
     json_object_foreach(groups, arch, group)
     {
-        json_t *packages = packages_of(document, group, !exempts);
         json_t *one = json_copy((json_t *)(uintptr_t)kept);
 
         if (*arch != '\0') {
             json_object_set_new(one, "arch", json_string(arch));
         }
-        if (packages != NULL) {
-            json_object_set(one, "packages", packages);
-        }
-        if (packages == NULL || json_object_size(packages) > 0) {
+        if (set_packages(document, group, one)) {
             json_array_append(document->statements, one);
         }
-        json_decref(packages);
         json_decref(one);
     }
     json_decref(groups);
@@ -352,9 +357,9 @@ static void add_statement(struct vex_document *document, const json_t *statement
     const char *fault = fault_of(statement, id);
     json_t *kept = json_object();
 
-    report_set_time(kept, "time", json_object_get(document->root, "timestamp"));
-    report_set_time(kept, "time", json_object_get(statement, "timestamp"));
-    report_set_time(kept, "time", json_object_get(statement, "last_updated"));
+    (void)report_take_time(kept, "time", json_object_get(document->root, "timestamp"));
+    (void)report_take_time(kept, "time", json_object_get(statement, "timestamp"));
+    (void)report_take_time(kept, "time", json_object_get(statement, "last_updated"));
     if (fault == NULL && json_object_get(kept, "time") == NULL) {
         fault = "has no time";
     }
@@ -395,7 +400,7 @@ static json_int_t version_of(const json_t *root)
                                    : json_integer_value(version);
 }
 
-void vex_read(const json_t *root, const json_t *subject, json_t *details)
+void vex_read(const json_t *root, const json_t *subject, uint64_t revision, json_t *details)
 {
     const json_t *statements = json_object_get(root, "statements"), *statement;
     const char *image = json_member_string(subject, "name"), *id = json_member_string(root, "@id");
@@ -404,9 +409,10 @@ void vex_read(const json_t *root, const json_t *subject, json_t *details)
                                     .image = image != NULL ? image : "",
                                     .digest = digest != NULL ? digest : "",
                                     .statements = json_array(),
-                                    .in_modules = json_array()};
+                                    .purls = json_array(),
+                                    .numbers = json_object()};
     json_t *vex = json_object();
-    size_t i, room = DOCUMENT_SIZE_MAX;
+    size_t i, room = VEX_SIZE_MAX;
 
     json_array_foreach(statements, i, statement)
     {
@@ -416,8 +422,7 @@ void vex_read(const json_t *root, const json_t *subject, json_t *details)
     }
     if (!json_is_array(statements)) {
         snprintf(document.why, sizeof document.why, "it has no list of statements");
-    } else if (document.why[0] == '\0' &&
-               json_array_size(document.statements) + json_array_size(document.in_modules) == 0) {
+    } else if (document.why[0] == '\0' && json_array_size(document.statements) == 0) {
         snprintf(document.why, sizeof document.why,
                  "none of its statements is about this image%s%.90s",
                  document.other != NULL ? ", but about " : "",
@@ -426,8 +431,10 @@ void vex_read(const json_t *root, const json_t *subject, json_t *details)
     json_object_set_new(vex, "id", json_string(id != NULL ? id : ""));
     json_object_set_new(vex, "version", json_integer(version_of(root)));
     json_object_set(vex, "statements", document.statements);
-    if (json_array_size(document.in_modules) > 0) {
-        json_object_set(vex, "inModules", document.in_modules);
+    set_unless_empty(vex, "purls", document.purls);
+    if (revision < EVIDENCE_LEVEL_12_VERIFIER) {
+        former_packages_write(vex);
+        room = FORMER_SIZE_MAX;
     }
     /* Statements share their ids in memory. Written out, they may be far longer than the
      * document. */
@@ -438,11 +445,12 @@ void vex_read(const json_t *root, const json_t *subject, json_t *details)
     }
     if (document.why[0] != '\0') {
         json_object_del(vex, "statements");
+        json_object_del(vex, "purls");
         json_object_del(vex, "inModules");
         json_object_set_new(vex, "why", json_string("one of its statements is invalid"));
         json_object_set_new(vex, "why", json_string(document.why)); /* Fails for invalid UTF-8. */
     }
     json_object_set_new(details, "vex", vex);
     json_decref(document.statements);
-    json_decref(document.in_modules);
+    json_decref(document.numbers);
 }

@@ -1,7 +1,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/text/duration.h"
 #include "base/text/field_name.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
@@ -10,8 +9,6 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/stamps.h"
-
-#include <stdio.h>
 
 /* "age": the time since the image was pushed or promoted into the stage that it comes from: at most
  * maxAge (an old build misses fixes), at least minAge (a time to cool down). In log time: pushing
@@ -44,38 +41,9 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     return OK;
 }
 
-static void too_young(const struct promotion_item *item, uint64_t age, uint64_t since,
-                      uint64_t min_ms, struct gate_outcome *out)
-{
-    char is[DURATION_TEXT_MAX], wanted[DURATION_TEXT_MAX], rest[DURATION_TEXT_MAX];
-
-    duration_format(age, is);
-    duration_format(min_ms, wanted);
-    duration_format(min_ms - age, rest);
-    gate_refuse(out, GATE_PENDING, "IMAGE_TOO_YOUNG");
-    out->ready_ms = since + min_ms;
-    snprintf(out->text, sizeof out->text, "the image of %.*s is there for %s, of %s wanted",
-             BYTES_ARG(item->source), is, wanted);
-    snprintf(out->next, sizeof out->next, "wait %s more; nothing else to do", rest);
-}
-
-static void too_old(const struct promotion_item *item, uint64_t age, uint64_t max_ms,
-                    struct gate_outcome *out)
-{
-    char is[DURATION_TEXT_MAX], allowed[DURATION_TEXT_MAX];
-
-    duration_format(age, is);
-    duration_format(max_ms, allowed);
-    gate_refuse(out, GATE_FAIL, "IMAGE_TOO_OLD");
-    snprintf(out->text, sizeof out->text, "the image of %.*s is there for %s, at most %s is fresh",
-             BYTES_ARG(item->source), is, allowed);
-    snprintf(out->next, sizeof out->next, "build and push it again, and promote that");
-}
-
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct age_settings *settings = input->gate->settings;
-    char oldest_text[DURATION_TEXT_MAX];
     uint64_t oldest = 0;
     size_t i;
 
@@ -85,11 +53,9 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         uint64_t age, since, stayed;
 
         if (catalog_manifest(input->txn, item->source, &item->root, &manifest) != OK) {
-            gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");
+            gate_fail(out, "IMAGE_INCOMPLETE", MESSAGE(SAY_IMAGE_GONE, GATE_IMAGE(item)),
+                      MESSAGE(FIX_PUSH_AGAIN));
             gate_is_about(out, input->promotion, item);
-            snprintf(out->text, sizeof out->text, "the image is not in %.*s any more",
-                     BYTES_ARG(item->source));
-            snprintf(out->next, sizeof out->next, "push it again");
             return;
         }
         age = stamp_age(input->txn, manifest.since_ms, input->now_ms);
@@ -98,20 +64,28 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         stayed = input->now_ms > since ? input->now_ms - since : 0;
         oldest = age > oldest ? age : oldest;
         if (settings->max_ms > 0 && age > settings->max_ms) {
-            too_old(item, age, settings->max_ms, out);
+            gate_fail(out, "IMAGE_TOO_OLD",
+                      MESSAGE(SAY_TOO_OLD, GATE_IMAGE(item), age, settings->max_ms),
+                      MESSAGE(FIX_TOO_OLD));
             gate_is_about(out, input->promotion, item);
         } else if (stayed < settings->min_ms && since + settings->min_ms > out->ready_ms) {
-            too_young(item, stayed, since, settings->min_ms, out);
+            gate_wait(out, "IMAGE_TOO_YOUNG",
+                      MESSAGE(SAY_TOO_YOUNG, GATE_IMAGE(item), stayed, settings->min_ms),
+                      MESSAGE(FIX_WAIT, settings->min_ms - stayed));
+            out->ready_ms = since + settings->min_ms;
             gate_is_about(out, input->promotion, item);
         }
     }
     if (out->result == GATE_PASS) {
-        duration_format(oldest, oldest_text);
-        snprintf(out->text, sizeof out->text, "the oldest image is there for %s", oldest_text);
+        gate_say(out, MESSAGE(SAY_OLDEST, oldest));
     }
 }
 
 static const char *const members[] = {"minAge", "maxAge", NULL};
 
-const struct gate_kind gate_kind_age = {
-    .name = "age", .members = members, .is_about_newness = true, .parse = parse, .decide = decide};
+const struct gate_kind gate_kind_age = {.name = "age",
+                                        .members = members,
+                                        .is_about_newness = true,
+                                        .judges_each_image = true,
+                                        .parse = parse,
+                                        .decide = decide};

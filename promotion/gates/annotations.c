@@ -9,6 +9,7 @@
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -16,7 +17,8 @@
 /* "annotations": conditions on the annotations of the image's manifest. require: each key must be
  * present with that value, in which '*' matches any characters. deny: a key must not be present
  * with such a value. Tools annotate an index or each image in it, so a denied annotation fails
- * anywhere, and a required one may be on the index or on all images. */
+ * anywhere, and a required one may be on the index or on all images. From LEVEL_12 on, a
+ * required "*" needs a value, because an unset build argument leaves an empty one. */
 
 constexpr unsigned ANNOTATIONS_SIZE_MAX = 4 * 1024 * 1024;
 
@@ -69,6 +71,7 @@ struct annotations_walk {
     struct gate_outcome *out;
     bool asks_images;       /* The images of an index are checked, too. */
     bool doubts_unreadable; /* The cluster has LEVEL_8. */
+    bool needs_values;      /* It has LEVEL_12. */
     json_t *lacking; /* Required key -> a sentence about an image (or the root) without it. */
     json_t *of_root; /* The annotations of the root. */
     size_t n_images;
@@ -81,15 +84,20 @@ static bool has(const json_t *annotations, const char *name, const json_t *patte
     return is != NULL && wildcard_matches(json_string_value(pattern), is);
 }
 
-/* "dev/shop/web", with the platform if it is known. */
-static void name_place(const struct annotations_walk *walk, const char *platform, char text[300])
+static bool has_required(const struct annotations_walk *walk, const json_t *annotations,
+                         const char *name, const json_t *pattern)
 {
-    snprintf(text, 300, "%.*s%s%s%s", BYTES_ARG(walk->item->source),
-             platform[0] != '\0' ? " (" : "", platform, platform[0] != '\0' ? ")" : "");
+    if (walk->needs_values && bytes_equal_string(json_bytes(pattern), "*")) {
+        return json_member_bytes(annotations, name).size > 0;
+    }
+    return has(annotations, name, pattern);
 }
 
+/* The image that the walk is about, with the platform if it is known. */
+#define PLACE(walk, platform) MESSAGE(SAY_PLATFORM, GATE_IMAGE((walk)->item), platform)
+
 static void note_lacking(struct annotations_walk *walk, const json_t *annotations,
-                         struct bytes place)
+                         const char *platform)
 {
     const json_t *value;
     const char *name;
@@ -97,13 +105,15 @@ static void note_lacking(struct annotations_walk *walk, const json_t *annotation
     json_object_foreach((json_t *)(uintptr_t)walk->settings->require, name, value)
     {
         const char *is = json_string_value(json_object_get(annotations, name));
+        enum message_code code = is == NULL                            ? SAY_ANNOTATION_MISSING
+                                 : is[0] == '\0' && walk->needs_values ? SAY_ANNOTATION_EMPTY
+                                                                       : SAY_ANNOTATION_DIFFERS;
         char text[sizeof walk->out->text];
 
-        if (!has(annotations, name, value) && json_object_get(walk->lacking, name) == NULL) {
-            snprintf(text, sizeof text, "%.*s: annotation %.*s is %.*s, wanted: %.*s",
-                     BYTES_ARG(place), gate_width(walk->out, 80), name, gate_width(walk->out, 60),
-                     is == NULL ? "missing" : is, gate_width(walk->out, 60),
-                     json_string_value(value));
+        if (!has_required(walk, annotations, name, value) &&
+            json_object_get(walk->lacking, name) == NULL) {
+            message_write(text, sizeof text,
+                          MESSAGE(code, PLACE(walk, platform), name, is, json_string_value(value)));
             /* The text may be cut within a character. */
             json_object_set_new(walk->lacking, name, json_string_nocheck(text));
         }
@@ -111,28 +121,25 @@ static void note_lacking(struct annotations_walk *walk, const json_t *annotation
 }
 
 static void check_denied(const struct annotations_walk *walk, const json_t *annotations,
-                         struct bytes place)
+                         const char *platform)
 {
     struct gate_outcome *out = walk->out;
     const json_t *value;
     const char *name;
 
     if (walk->settings->deny != NULL && json_is_array(annotations)) {
-        gate_refuse(out, GATE_FAIL, "ANNOTATION_DENIED");
-        snprintf(out->text, sizeof out->text,
-                 "%.*s: there are too many annotations to know that none is denied",
-                 BYTES_ARG(place));
-        snprintf(out->next, sizeof out->next, "build the image with fewer, and promote that");
+        gate_fail(out, "ANNOTATION_DENIED",
+                  MESSAGE(SAY_TOO_MANY_ANNOTATIONS, PLACE(walk, platform)),
+                  MESSAGE(FIX_TOO_MANY_ANNOTATIONS));
         return;
     }
     json_object_foreach((json_t *)(uintptr_t)walk->settings->deny, name, value)
     {
         if (has(annotations, name, value)) {
-            gate_refuse(out, GATE_FAIL, "ANNOTATION_DENIED");
-            snprintf(out->text, sizeof out->text, "%.*s: annotation %.*s is %.*s", BYTES_ARG(place),
-                     gate_width(out, 80), name, gate_width(out, 60),
-                     json_string_value(json_object_get(annotations, name)));
-            snprintf(out->next, sizeof out->next, "build the image without it, and promote that");
+            gate_fail(out, "ANNOTATION_DENIED",
+                      MESSAGE(SAY_ANNOTATION_DENIED, PLACE(walk, platform), name,
+                              json_member_string(annotations, name)),
+                      MESSAGE(FIX_ANNOTATION_DENIED));
             return;
         }
     }
@@ -142,7 +149,6 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
 {
     struct annotations_walk *walk = data;
     json_t *annotations = NULL;
-    char place[300];
 
     if (!manifest->is_root && !walk->asks_images) {
         return;
@@ -152,16 +158,15 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
         /* Like those that were left out: none is known to be there, or to be absent. */
         annotations = walk->doubts_unreadable ? json_array() : NULL;
     }
-    name_place(walk, manifest->platform, place);
     if (manifest->is_root) {
         walk->of_root = json_incref(annotations);
     }
     if (!manifest->is_index && !image_is_attestation(manifest)) {
         walk->n_images++;
-        note_lacking(walk, annotations, bytes_of_string(place));
+        note_lacking(walk, annotations, manifest->platform);
     }
     if (walk->out->result == GATE_PASS) {
-        check_denied(walk, annotations, bytes_of_string(place));
+        check_denied(walk, annotations, manifest->platform);
     }
     json_decref(annotations);
 }
@@ -172,19 +177,17 @@ static void check_required(struct annotations_walk *walk)
     struct gate_outcome *out = walk->out;
     const json_t *value;
     const char *name, *text;
-    char place[300];
 
-    name_place(walk, "", place);
     if (walk->n_images == 0) {
-        note_lacking(walk, walk->of_root, bytes_of_string(place));
+        note_lacking(walk, walk->of_root, "");
     }
     json_object_foreach((json_t *)(uintptr_t)walk->settings->require, name, value)
     {
         text = json_member_string(walk->lacking, name);
-        if (text != NULL && !has(walk->of_root, name, value)) {
+        if (text != NULL && !has_required(walk, walk->of_root, name, value)) {
             gate_refuse(out, GATE_FAIL, "ANNOTATION_MISSING");
             snprintf(out->text, sizeof out->text, "%s", text);
-            snprintf(out->next, sizeof out->next, "build the image with it, and promote that");
+            gate_advise(out, MESSAGE(FIX_ANNOTATION_MISSING));
             return;
         }
     }
@@ -202,26 +205,27 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
             .out = out,
             .asks_images = !replays_below(input->txn, IMAGE_PARTS_LEVEL),
             .doubts_unreadable = !replays_below(input->txn, LEVEL_8),
+            .needs_values = catalog_level(input->txn) >= LEVEL_12,
             .lacking = json_object()};
         bool is_whole = image_walk(input->txn, item->source, &item->root, visit_manifest, &walk);
 
         check_required(&walk);
         if (!is_whole && walk.asks_images && out->result == GATE_PASS) {
-            gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");
-            snprintf(out->text, sizeof out->text, "the image of %.*s is not there as a whole",
-                     BYTES_ARG(item->source));
-            snprintf(out->next, sizeof out->next, "push it again");
+            gate_fail_incomplete(out, item);
         }
         json_decref(walk.of_root);
         json_decref(walk.lacking);
         gate_blame(out, input->promotion, i);
     }
     if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "all annotations are as wanted");
+        gate_say(out, MESSAGE(SAY_ANNOTATED));
     }
 }
 
 static const char *const members[] = {"require", "deny", NULL};
 
-const struct gate_kind gate_kind_annotations = {
-    .name = "annotations", .members = members, .parse = parse, .decide = decide};
+const struct gate_kind gate_kind_annotations = {.name = "annotations",
+                                                .members = members,
+                                                .judges_each_image = true,
+                                                .parse = parse,
+                                                .decide = decide};

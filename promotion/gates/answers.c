@@ -38,7 +38,7 @@ void answers_add(struct evidence_answers *answers, const struct evidence_case *o
     }
     answer_merge(&answers->images, one->out);
     answers->has_bare_image = answers->has_bare_image || one->is_bare;
-    if (!one->is_lacking) {
+    if (!one->is_lacking && !one->is_unfit) {
         answer_merge(&answers->against, one->out);
     }
     answers->has_images = answers->has_images || !one->is_bare || one->ignored.algorithm != 0;

@@ -1,11 +1,14 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/field_name.h"
+#include "promotion/gates/failures.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/gates.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/promotion.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 
@@ -60,6 +63,18 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     return error;
 }
 
+static bool is_nearer(const struct gate_input *input, const struct gate_outcome *outcome,
+                      const struct gate_outcome *best)
+{
+    /* A rollback is urgent: its user must hear whom to ask, and not that a window opens later. */
+    if (outcome->result == GATE_PENDING && best->result == GATE_PENDING) {
+        return outcome->is_for_people && !best->is_for_people &&
+               promotion_is(input->promotion, KIND_ROLLBACK) &&
+               promotion_has_rules_of(input->txn, input->promotion, LEVEL_12);
+    }
+    return outcome->result < best->result;
+}
+
 /* The gate that is closest to passing: the first that waits, else the first that fails. */
 static const struct gate *nearest(const struct gate_input *input, struct gate_outcome *best)
 {
@@ -74,7 +89,7 @@ static const struct gate *nearest(const struct gate_input *input, struct gate_ou
         part.gate = &input->gate->parts[i];
         gate_answer(&part, &outcome);
         awaited = awaited != 0 ? awaited : outcome.awaited_repository;
-        if (i == 0 || outcome.result < best->result) {
+        if (i == 0 || is_nearer(input, &outcome, best)) {
             *best = outcome;
             gate = part.gate;
         }
@@ -86,7 +101,6 @@ static const struct gate *nearest(const struct gate_input *input, struct gate_ou
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     struct gate_outcome best = {.result = GATE_FAIL};
-    size_t used;
 
     (void)nearest(input, &best);
     out->result = best.result;
@@ -96,23 +110,21 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     memcpy(out->evidence, best.evidence, sizeof out->evidence);
     out->n_evidence = best.n_evidence;
     out->is_for_people = best.is_for_people;
-    used = (size_t)snprintf(
-        out->text, sizeof out->text,
-        "%s %s: ", best.result == GATE_PASS ? "by" : "none of them passes; nearest is", best.id);
-    snprintf(out->text + used, sizeof out->text - used, "%.*s", gate_width(out, 300), best.text);
+    gate_say(out, MESSAGE(best.result == GATE_PASS ? SAY_ANY_PASSES : SAY_ANY_FAILS, best.id,
+                          message_quote(best.text)));
     out->item_number = best.item_number;
-    out->finding_at = used + best.finding_at;
+    out->is_only_failure = best.is_only_failure;
     memcpy(out->check, best.check, sizeof out->check);
     snprintf(out->next, sizeof out->next, "%s", best.next);
 }
 
-static void list_steps(const struct gate_input *input, json_t *steps)
+static void list_failures(const struct gate_input *input, const struct failure_visitor *visitor)
 {
     struct gate_outcome best = {.result = GATE_FAIL};
     struct gate_input part = *input;
 
     part.gate = nearest(input, &best);
-    gate_list_steps(&part, steps);
+    failures_visit(&part, visitor);
 }
 
 static bool lacks_people(const struct gate *gate, const struct stage *stage,
@@ -135,5 +147,5 @@ const struct gate_kind gate_kind_any = {.name = "any",
                                         .members = members,
                                         .parse = parse,
                                         .decide = decide,
-                                        .list_steps = list_steps,
+                                        .list_failures = list_failures,
                                         .lacks_people = lacks_people};

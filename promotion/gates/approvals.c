@@ -5,12 +5,14 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "base/text/document.h"
-#include "base/text/letters.h"
+#include "promotion/gates/approvals_settings.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
+#include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/overriders.h"
+#include "promotion/gates/panel.h"
 #include "promotion/gates/seats.h"
 #include "promotion/policy/account_search.h"
 #include "promotion/policy/people.h"
@@ -20,131 +22,28 @@
 #include "promotion/record/plan_change.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/origin_people.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/result_scope.h"
+#include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/origins.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* "approvals": enough distinct people of the given groups have approved exactly this plan. A
- * person counts for each rule that they fit; with "distinct", for one of them. */
+/* "approvals": enough distinct people of the given groups have approved exactly this plan. A person
+ * counts once in the stage (promotion/gates/panel.h), and not for what they built or requested. */
 
-constexpr int RULES_MAX = SEATS_RULES_MAX;
-constexpr unsigned ALL_RULES = (1u << RULES_MAX) - 1;
-/* The size of the list of people in a sentence. It leaves room for the command. */
-constexpr int PEOPLE_SIZE = 768;
-constexpr int CHANGE_SIZE =
-    512; /* The size of the text that says what has changed since an approval. */
+constexpr int PEOPLE_SIZE = 768; /* For the names of one rule. */
 
-static_assert(APPROVALS_MAX <= SEATS_PEOPLE_MAX &&
-                  RULES_MAX * DOCUMENT_NAMES_MAX <= SEATS_PEOPLE_MAX,
-              "all people can be seated");
-
-struct approvals_settings {
-    struct people_rule rules[RULES_MAX];
-    size_t n_rules;
-    bool requester_may_approve, builder_may_approve;
-    bool is_distinct, says_distinct; /* says_distinct: true or false, but not left out. */
-    uint64_t expire_ms;              /* 0: never. */
-};
-
-/* --- the document ----------------------------------------------------------------------------- */
-
-static enum error rule_parse(const json_t *object, const char *gate_place, size_t number,
-                             const json_t *groups, struct people_rule *out, struct reason *why)
-{
-    static const char *const allowed[] = {"group", "users", "min", NULL};
-    char place[320];
-    enum error error;
-
-    snprintf(place, sizeof place, "%s, rule %zu", gate_place, number + 1);
-    error = document_check_members(object, place, allowed, NULL, why);
-    return error == OK ? people_parse(object, place, groups, out, why) : error;
-}
-
-/* Could the rules be met if all people approved? Those whose people are not named can. */
-static bool can_be_distinct(const struct approvals_settings *settings)
-{
-    struct seats seats = {.n_people = 0};
-    unsigned lacking;
-
-    for (size_t i = 0; i < settings->n_rules; i++) {
-        const struct people_rule *rule = &settings->rules[i];
-        const json_t *user;
-        size_t k;
-
-        if (!people_are_named(rule)) {
-            continue;
-        }
-        seats.wanted[i] = rule->min;
-        json_array_foreach(rule->users, k, user)
-        {
-            seats_add(&seats, bytes_of_string(json_string_value(user)), 1u << i);
-        }
-    }
-    return seats_empty(&seats, &lacking) == 0;
-}
-
-static enum error parse_distinct(const struct gate_document *document, struct gate *gate,
-                                 struct reason *why)
-{
-    struct approvals_settings *out = gate->settings;
-    enum error error =
-        document_bool(document->object, document->place, "distinct", &out->is_distinct, why);
-
-    out->says_distinct = json_object_get(document->object, "distinct") != NULL;
-    if (out->says_distinct) {
-        gate->level = LEVEL_7;
-    }
-    if (error == OK && out->is_distinct && !can_be_distinct(out)) {
-        return fail(
-            why, ERROR_INVALID,
-            "%s can never pass: with distinct, its rules require more people than they list",
-            document->place);
-    }
-    return error;
-}
-
-static enum error parse(const struct gate_document *document, struct gate *gate, struct reason *why)
-{
-    struct approvals_settings *out = gate->settings = memory_zero(sizeof *out);
-    const json_t *rules = json_object_get(document->object, "rules");
-    enum error error;
-
-    if (!json_is_array(rules) || json_array_size(rules) == 0 ||
-        json_array_size(rules) > RULES_MAX) {
-        return fail(why, ERROR_INVALID,
-                    "%s: rules must be a list of 1 to %d rules, such as [{\"min\": 2}]",
-                    document->place, RULES_MAX);
-    }
-    error = document_bool(document->object, document->place, "requesterMayApprove",
-                          &out->requester_may_approve, why);
-    if (error == OK) {
-        error = document_bool(document->object, document->place, "builderMayApprove",
-                              &out->builder_may_approve, why);
-    }
-    for (; out->n_rules < json_array_size(rules) && error == OK; out->n_rules++) {
-        error = rule_parse(json_array_get(rules, out->n_rules), document->place, out->n_rules,
-                           document->groups, &out->rules[out->n_rules], why);
-        gate->level = out->rules[out->n_rules].level > gate->level ? out->rules[out->n_rules].level
-                                                                   : gate->level;
-    }
-    if (error == OK) {
-        error = parse_distinct(document, gate, why);
-    }
-    if (error != OK) {
-        return error;
-    }
-    error = gate_duration(document, "expire", &out->expire_ms, why);
-    return error == ERROR_NOT_FOUND ? OK : error;
-}
+static_assert(APPROVALS_MAX <= SEATS_PEOPLE_MAX, "all who have approved can be seated");
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
@@ -168,39 +67,86 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
 
 /* The actor's part in the promotion so far, under any of their accounts. */
 struct role {
-    /* is_builder: pushed one of the images or a part of its index, or started the job that did. */
-    bool is_requester, is_builder;
+    bool is_requester; /* Or started the job that made the request. */
+    bool is_builder;   /* Pushed an image or a part of its index, or started the job that did. */
 };
+
+/* Is the actor behind what the account did with this packed origin? A person counts if they were
+ * known then or are known now, so that neither a late link nor a new owner makes them a stranger.
+ */
+static bool is_behind(struct catalog_txn *txn, struct bytes actor, struct bytes account,
+                      struct bytes packed)
+{
+    struct image_origin origin;
+    enum error error = origin_read(packed, &origin);
+
+    CHECK(error == OK);
+    const struct bytes people[] = {account, origin.owner, origin.parts[FROM_PERSON],
+                                   origin_linked_starter(txn, &origin)};
+
+    for (size_t i = 0; i < sizeof people / sizeof *people; i++) {
+        if (people[i].size > 0 && people_same(txn, actor, people[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The most repositories that are searched for earlier pushes of one promoted image. Anybody can add
+ * a digest to many repositories, so reaching the limit must not rule a person out. */
+constexpr unsigned EARLIER_PUSHES_MAX = 1000;
 
 struct builder_search {
     struct catalog_txn *txn;
-    struct bytes actor;
+    struct bytes pipeline, actor;
+    unsigned looks_left;
     bool is_found;
 };
+
+/* A copy of an image has another pusher, but the same builder. Later pushes do not count, so that
+ * no change outside the promotion can take back an approval. */
+static bool has_pushed_earlier(struct builder_search *search, const struct image_manifest *manifest)
+{
+    const struct manifest_record *own = manifest->record;
+    struct manifest_record other;
+    struct bytes repository;
+
+    CONTENT_USER_FOR_EACH (repository, search->txn, manifest->digest) {
+        if (search->looks_left == 0) {
+            return false;
+        }
+        search->looks_left--;
+        if (catalog_manifest(search->txn, repository, manifest->digest, &other) == OK &&
+            other.since_ms < own->since_ms &&
+            !(bytes_equal(other.pusher, own->pusher) && bytes_equal(other.origin, own->origin)) &&
+            is_behind(search->txn, search->actor, other.pusher, other.origin) &&
+            repository_is_in_pipeline(search->txn, repository, search->pipeline)) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static void visit_built(void *data, const struct image_manifest *manifest)
 {
     struct builder_search *search = data;
-    struct bytes builders[2] = {manifest->record->pusher, BYTES_NONE};
-    struct image_origin origin;
+    const struct manifest_record *record = manifest->record;
 
-    if (origin_read(manifest->record->origin, &origin) == OK) {
-        builders[1] = origin.parts[FROM_PERSON];
-    }
-    for (size_t i = 0; i < 2 && !search->is_found; i++) {
-        search->is_found = builders[i].size > 0 &&
-                           people_same(search->txn, search->actor, builders[i]);
-    }
+    search->is_found =
+        search->is_found || is_behind(search->txn, search->actor, record->pusher, record->origin) ||
+        (catalog_level(search->txn) >= LEVEL_12 && has_pushed_earlier(search, manifest));
 }
 
 static struct role role_of(struct catalog_txn *txn, const struct promotion *promotion,
                            struct bytes actor)
 {
-    struct role role = {.is_requester = people_same(txn, actor, promotion->requester)};
-    struct builder_search search = {txn, actor, false};
+    struct role role = {
+        .is_requester = is_behind(txn, actor, promotion->requester, promotion->origin)};
+    struct builder_search search = {txn, promotion->pipeline, actor};
     size_t i;
 
     for (i = 0; i < promotion->n_items && !search.is_found; i++) {
+        search.looks_left = EARLIER_PUSHES_MAX;
         if (!image_search(txn, promotion->items[i].source, &promotion->items[i].root, visit_built,
                           &search)) {
             search.is_found = true; /* The actor may have built a part that was not reached. */
@@ -235,89 +181,124 @@ bool approvals_rule_out(struct catalog_txn *txn, const struct gate *gate,
     return has_approvals;
 }
 
-/* True if the approval counts for the gate: it is for this plan, recent enough, and by another
- * person with the right to approve. */
-static bool approval_counts(struct catalog_txn *txn, const struct approvals_settings *settings,
-                            const struct promotion *promotion, const struct approval *approval,
-                            uint64_t now_ms)
+/* The rules that include the actor. */
+static rule_set rules_of(struct catalog_txn *txn, const struct panel *panel, struct bytes actor)
 {
-    if (!approval->is_approval || !digest_equal(&approval->plan_hash, &promotion->plan_hash)) {
-        return false;
-    }
-    if (settings->expire_ms > 0 &&
-        stamp_age(txn, approval->time_ms, now_ms) >= settings->expire_ms) {
-        return false;
-    }
-    return role_may_approve(settings, role_of(txn, promotion, approval->actor)) &&
-           gates_may_approve(txn, promotion, approval->actor, approval->time_ms);
-}
+    rule_set rules = 0;
 
-/* The approvals of a gate so far. Sets of rules are as in promotion/gates/seats.h. */
-struct tally {
-    struct seats seats; /* The people whose approvals count. */
-    unsigned missing;   /* Approvals. */
-    unsigned lacking;   /* The rules for which another approval helps. */
-};
-
-/* Set `missing` and `lacking` from the seats. */
-static void count_missing(const struct approvals_settings *settings, struct tally *tally)
-{
-    tally->missing = tally->lacking = 0;
-    if (settings->is_distinct) {
-        tally->missing = seats_empty(&tally->seats, &tally->lacking);
-        return;
-    }
-    for (size_t k = 0; k < settings->n_rules; k++) {
-        unsigned count = seats_people(&tally->seats, 1u << k), min = tally->seats.wanted[k];
-
-        if (count < min) {
-            tally->missing += min - count;
-            tally->lacking |= 1u << k;
-        }
-    }
-}
-
-/* The set of rules that include the actor. */
-static unsigned rules_of(struct catalog_txn *txn, const struct approvals_settings *settings,
-                         struct bytes actor)
-{
-    unsigned rules = 0;
-
-    for (size_t k = 0; k < settings->n_rules; k++) {
-        rules |= approvers_include(txn, &settings->rules[k], actor) ? 1u << k : 0;
+    for (size_t i = 0; i < panel->n_rules; i++) {
+        rules |= approvers_include(txn, panel->rules[i], actor) ? RULE_BIT(i) : 0;
     }
     return rules;
 }
 
-static void count_approvals(const struct gate_input *input, struct tally *out)
+/* The rules whose gates accept somebody with this role. */
+static rule_set rules_open_to(const struct panel *panel, struct role role)
 {
-    const struct approvals_settings *settings = input->gate->settings;
-    const struct promotion *promotion = input->promotion;
-    struct catalog_txn *txn = input->txn;
+    rule_set rules = 0;
 
-    *out = (struct tally){.missing = 0};
-    for (size_t i = 0; i < promotion->n_approvals; i++) {
-        const struct approval *approval = &promotion->approvals[i];
-        unsigned rules = rules_of(txn, settings, approval->actor);
-
-        if (rules != 0 && approval_counts(txn, settings, promotion, approval, input->now_ms)) {
-            seats_add(&out->seats, catalog_person(txn, approval->actor), rules);
-        }
+    for (size_t i = 0; i < panel->n_rules; i++) {
+        rules |= role_may_approve(panel->gates[i]->settings, role) ? RULE_BIT(i) : 0;
     }
-    for (size_t k = 0; k < settings->n_rules; k++) {
-        out->seats.wanted[k] = settings->rules[k].min;
-    }
-    count_missing(settings, out);
+    return rules;
 }
 
-/* Says what has changed since the last approval of another plan; "" if there is no such approval.
- */
-static void describe_void(const struct gate_input *input, char *text, size_t size)
+/* The rules for which the approval counts: it is for this plan, recent enough, and by another
+ * person with the right to approve. */
+static rule_set rules_of_approval(const struct gate_input *input, const struct panel *panel,
+                                  const struct approval *approval)
+{
+    const struct promotion *promotion = input->promotion;
+    struct catalog_txn *txn = input->txn;
+    uint64_t age_ms = stamp_age(txn, approval->time_ms, input->now_ms);
+    rule_set rules;
+
+    if (!approval->is_approval || !digest_equal(&approval->plan_hash, &promotion->plan_hash)) {
+        return 0;
+    }
+    rules = rules_of(txn, panel, approval->actor);
+    for (size_t i = 0; i < panel->n_rules; i++) {
+        const struct approvals_settings *settings = panel->gates[i]->settings;
+
+        if (settings->expire_ms > 0 && age_ms >= settings->expire_ms) {
+            rules &= ~RULE_BIT(i);
+        }
+    }
+    if (rules != 0) {
+        rules &= rules_open_to(panel, role_of(txn, promotion, approval->actor));
+    }
+    return rules != 0 && gates_may_approve(txn, promotion, approval->actor, approval->time_ms)
+               ? rules
+               : 0;
+}
+
+/* Does a gate of type any pass by a part that takes nobody from other gates? */
+static bool passes_without_seats(const struct gate_input *input)
+{
+    struct gate_input part = *input;
+    struct gate_outcome outcome;
+
+    for (size_t i = 0; i < input->gate->n_parts; i++) {
+        part.gate = &input->gate->parts[i];
+        if (part.gate->kind == &gate_kind_approvals &&
+            approvals_counting(part.txn, part.stage, part.gate) == COUNTS_ONCE_IN_STAGE) {
+            continue;
+        }
+        gate_answer(&part, &outcome);
+        if (gate_result_passes(outcome.result)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A gate needs no people if this promotion gets past it in another way. */
+static bool is_rival(const struct gate_input *input)
+{
+    struct overriders overriders;
+
+    if (!gate_applies(input->txn, input->stage, input->gate, input->promotion) ||
+        !gate_is_in_scope(input->txn, input->gate, input->promotion)) {
+        return false;
+    }
+    overriders_find(input->txn, input->stage, input->gate, input->promotion, input->now_ms,
+                    &overriders);
+    return !overriders.prevail && !passes_without_seats(input);
+}
+
+/* The approvals of a gate so far. */
+struct tally {
+    struct panel panel; /* Its people are those whose approvals count. */
+    unsigned wanted, missing;
+    rule_set lacking; /* The gate's rules for which another approval helps. */
+};
+
+static void count_approvals(const struct gate_input *input, struct tally *out)
+{
+    const struct promotion *promotion = input->promotion;
+    struct panel *panel = &out->panel;
+
+    panel_open(input, is_rival, panel);
+    for (size_t i = 0; i < promotion->n_approvals; i++) {
+        const struct approval *approval = &promotion->approvals[i];
+        rule_set rules = rules_of_approval(input, panel, approval);
+
+        if (rules != 0) {
+            seats_add(&panel->seats, catalog_person(input->txn, approval->actor), rules);
+        }
+    }
+    panel_settle(panel);
+    out->wanted = seats_wanted(&panel->seats, panel->own);
+    out->missing = panel_missing(panel, &out->lacking);
+}
+
+/* Adds what has changed since the last approval of another plan, if there is one. */
+static void describe_void(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct promotion *promotion = input->promotion;
     const struct approval *last = NULL;
     struct policy_record policy;
-    char change[CHANGE_SIZE] = "";
+    char change[GATE_NEXT_SIZE];
 
     for (size_t i = 0; i < promotion->n_approvals; i++) {
         const struct approval *approval = &promotion->approvals[i];
@@ -327,75 +308,74 @@ static void describe_void(const struct gate_input *input, char *text, size_t siz
             last = approval;
         }
     }
-    text[0] = '\0';
     if (last == NULL) {
         return;
     }
-    if (!replays_below(input->txn, LEVEL_8)) {
-        if (policy_find(input->txn, promotion->pipeline, &policy) == OK &&
-            policy.time_ms > last->time_ms) {
-            snprintf(change, sizeof change, "the pipeline was changed by %.*s",
-                     BYTES_ARG(policy.actor));
-        } else {
-            plan_change_describe(input->txn, promotion, last->time_ms, change, sizeof change);
-        }
+    if (policy_find(input->txn, promotion->pipeline, &policy) == OK &&
+        policy.time_ms > last->time_ms) {
+        message_write(change, sizeof change, MESSAGE(SAY_CHANGED_BY, policy.actor));
+    } else {
+        plan_change_describe(input->txn, promotion, last->time_ms, change, sizeof change);
     }
-    snprintf(text, size, "; earlier approvals were for another plan%s%s",
-             change[0] != '\0' ? ": since then, " : "", change);
+    gate_say_more(out, MESSAGE(SAY_APPROVALS_VOID, message_quote(change)));
 }
 
 /* "group managers", or for several rules "different people (group managers; alice, bob)". */
-static void describe_rules(const struct approvals_settings *settings, unsigned rules, char *text,
+static void describe_rules(const struct approvals_settings *settings, rule_set rules, char *written,
                            size_t size)
 {
-    bool are_several = (rules & (rules - 1)) != 0;
-    struct buffer all;
-
-    buffer_init(&all, (RULES_MAX + 1) * size);
     for (size_t i = 0; i < settings->n_rules; i++) {
         if ((rules >> i & 1) != 0) {
-            people_describe(&settings->rules[i], text, size);
-            buffer_print(&all, "%s%s", all.size > 0 ? "; " : "", text);
+            people_name(&settings->rules[i], written, size);
         }
     }
-    snprintf(text, size, are_several ? "different people (%s)" : "%s", buffer_string(&all));
-    buffer_release(&all);
+    if ((rules & (rules - 1)) != 0) {
+        message_write(written, size, MESSAGE(SAY_DIFFERENT_PEOPLE, message_quote(written)));
+    }
+}
+
+/* rules: those that the text names. people: the message that names their people. */
+static void describe_missing(const struct gate_input *input, const struct tally *tally,
+                             rule_set rules, const char *people, struct gate_outcome *out)
+{
+    const struct approvals_settings *settings = input->gate->settings;
+    const struct promotion *promotion = input->promotion;
+    const struct panel *panel = &tally->panel;
+    const unsigned given = tally->wanted - tally->missing;
+
+    if (panel->rivals != 0 && tally->missing > seats_empty(&panel->seats, panel->own, NULL)) {
+        gate_say(out, MESSAGE(SAY_APPROVERS_SHARED, given, tally->wanted, message_quote(people),
+                              input->stage->name));
+        return;
+    }
+    if (panel->is_distinct && (settings->says_distinct || settings->n_rules > 1)) {
+        /* Who counts for which rule is still open: count for all. */
+        gate_say(out, MESSAGE(SAY_MORE_APPROVALS_MISSING, given, tally->wanted,
+                              message_quote(people), tally->missing));
+    } else {
+        gate_say(out, MESSAGE(SAY_APPROVALS_MISSING, seats_people(&panel->seats, rules),
+                              seats_wanted(&panel->seats, rules), message_quote(people)));
+    }
+    if (!settings->requester_may_approve) {
+        gate_say_more(out, MESSAGE(SAY_NOT_REQUESTER, promotion->requester));
+    }
+    describe_void(input, out);
 }
 
 static void refuse(const struct gate_input *input, const struct tally *tally,
                    struct gate_outcome *out)
 {
-    const struct approvals_settings *settings = input->gate->settings;
     const struct promotion *promotion = input->promotion;
     /* Rules that share their people lack them together; otherwise name the first. */
-    unsigned rules = settings->is_distinct ? tally->lacking : tally->lacking & -tally->lacking;
-    char people[PEOPLE_SIZE], count[64], earlier[CHANGE_SIZE + 64];
+    rule_set rules = tally->panel.is_distinct ? tally->lacking : tally->lacking & -tally->lacking;
+    char people[GATE_NEXT_SIZE - 256] = ""; /* It leaves room for the command. */
 
-    if (settings->is_distinct) { /* Who counts for which rule is still open: count for all. */
-        unsigned wanted = seats_wanted(&tally->seats, ALL_RULES);
-
-        snprintf(count, sizeof count, "%u of %u approvals; %u more", wanted - tally->missing,
-                 wanted, tally->missing);
-    } else {
-        snprintf(count, sizeof count, "%u of %u approvals", seats_people(&tally->seats, rules),
-                 seats_wanted(&tally->seats, rules));
-    }
-    describe_rules(settings, rules, people, gate_room(out, 160, sizeof people));
-    letters_mark_cut(people, sizeof people);
-    describe_void(input, earlier, sizeof earlier);
+    describe_rules(input->gate->settings, rules, people, sizeof people);
     gate_refuse(out, GATE_PENDING, "APPROVALS_MISSING");
-    snprintf(out->text, sizeof out->text, "%s from %s%s%.*s%s%s", count, people,
-             settings->requester_may_approve ? "" : "; requester ",
-             settings->requester_may_approve ? 0 : (int)promotion->requester.size,
-             (const char *)promotion->requester.data,
-             settings->requester_may_approve ? "" : " does not count", earlier);
-    if (promotion->id.size == 0) { /* A dry run. */
-        snprintf(out->next, sizeof out->next, "request the promotion, and ask %s to approve it",
-                 people);
-    } else {
-        snprintf(out->next, sizeof out->next, "ask %s to run: caisson approve %.*s", people,
-                 BYTES_ARG(promotion->id));
-    }
+    describe_missing(input, tally, rules, people, out);
+    /* A dry run has no id. */
+    gate_advise(out, MESSAGE(promotion->id.size == 0 ? FIX_REQUEST_APPROVAL : FIX_APPROVE,
+                             message_quote(people), promotion->id));
 }
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
@@ -410,14 +390,12 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         return;
     }
     for (size_t i = 0; i < settings->n_rules; i++) {
-        given += seats_people(&tally.seats, 1u << i);
+        given += seats_people(&tally.panel.seats, RULE_BIT(i));
     }
-    if (settings->is_distinct) {
-        given = seats_people(&tally.seats, ALL_RULES);
+    if (tally.panel.is_distinct) {
+        given = seats_people(&tally.panel.seats, tally.panel.own);
     }
-    snprintf(out->text, sizeof out->text, "%u %s given, %u wanted", given,
-             gate_words(input->txn, input->promotion, given, "approval", "approvals"),
-             seats_wanted(&tally.seats, ALL_RULES));
+    gate_say(out, MESSAGE(SAY_APPROVED, given, tally.wanted));
 }
 
 /* "1 of 2 approvals". Extra approvals for one rule do not make up for another. */
@@ -427,7 +405,7 @@ static void sum_up(const struct gate_input *input, json_t *view)
     unsigned have, want;
 
     count_approvals(input, &tally);
-    want = seats_wanted(&tally.seats, ALL_RULES);
+    want = tally.wanted;
     have = want - tally.missing;
     json_object_set_new(view, "short",
                         json_sprintf("%u of %u approval%s", have, want, want == 1 ? "" : "s"));
@@ -439,26 +417,21 @@ static bool lacks_people(const struct gate *gate, const struct stage *stage,
                          struct account_search *accounts, struct reason *why)
 {
     const struct approvals_settings *settings = gate->settings;
-    struct seats seats = {.n_people = 0};
-    unsigned lacking;
+    struct panel panel;
 
     for (size_t i = 0; i < settings->n_rules; i++) {
         if (account_search_lacks(accounts, &settings->rules[i], &stage->repos, why)) {
             return true;
         }
     }
-    for (size_t i = 0; i < settings->n_rules && settings->is_distinct; i++) {
-        struct bytes people[DOCUMENT_NAMES_MAX];
-        size_t n = account_search_find(accounts, &settings->rules[i], &stage->repos, people,
-                                       DOCUMENT_NAMES_MAX);
-
-        seats.wanted[i] = n < DOCUMENT_NAMES_MAX ? settings->rules[i].min : 0; /* Else: plenty. */
-        for (size_t k = 0; k < n && n < DOCUMENT_NAMES_MAX; k++) {
-            seats_add(&seats, people[k], 1u << i);
-        }
+    panel_open(&(struct gate_input){accounts->txn, stage, gate}, panel_certain_rival, &panel);
+    if (!panel.is_distinct || panel.n_rules == 1 ||
+        !panel_lacks_accounts(&panel, stage, accounts)) {
+        return false;
     }
-    snprintf(why->text, sizeof why->text, "its rules require more distinct approvers than exist");
-    return seats_empty(&seats, &lacking) > 0;
+    reason_set(why, "%s rules require more distinct approvers than exist",
+               panel.rivals != 0 ? "the stage's" : "its");
+    return true;
 }
 
 static const char *const members[] = {
@@ -468,7 +441,7 @@ const struct gate_kind gate_kind_approvals = {.name = "approvals",
                                               .members = members,
                                               .is_for_people = true,
                                               .judges_withdrawals = true,
-                                              .parse = parse,
+                                              .parse = approvals_parse,
                                               .decide = decide,
                                               .sum_up = sum_up,
                                               .lacks_people = lacks_people};
@@ -522,27 +495,6 @@ void approvals_name_awaited(const struct gate_input *input, json_t *names)
         }
         json_decref(name);
     }
-}
-
-bool approvals_may_count_twice(const struct gate *gate, const struct gate *other)
-{
-    const struct approvals_settings *one = gate->settings, *two = other->settings;
-
-    if (gate->kind != &gate_kind_approvals || other->kind != &gate_kind_approvals ||
-        (gate == other && one->says_distinct)) {
-        return false;
-    }
-    if ((one->says_distinct && !one->is_distinct) || (two->says_distinct && !two->is_distinct)) {
-        return false;
-    }
-    for (size_t i = 0; i < one->n_rules; i++) {
-        for (size_t k = gate == other ? i + 1 : 0; k < two->n_rules; k++) {
-            if (people_may_overlap(&one->rules[i], &two->rules[k])) {
-                return true;
-            }
-        }
-    }
-    return false;
 }
 
 /* 1 for a gate of type "approvals", else 0. *is_listed becomes true if the actor's approval would
@@ -634,39 +586,29 @@ bool approvals_want_renewal(struct catalog_txn *txn, const struct stage *stage,
                          2 * stamp_age(txn, approval->time_ms, now_ms));
 }
 
-static const char *confused_group_of(struct catalog_txn *txn, const struct gate *gate,
-                                     struct bytes actor)
+/* Appends a hint, and returns true, if the actor seems to fit one of the rules but does not. */
+static bool explain_in(struct catalog_txn *txn, const struct gate *gates, size_t n,
+                       struct bytes actor, struct reason *why)
 {
-    const struct approvals_settings *settings = gate->settings;
-    const char *group = NULL;
+    for (size_t i = 0; i < n; i++) {
+        const struct approvals_settings *settings = gates[i].settings;
 
-    for (size_t i = 0; gate->kind == &gate_kind_approvals && i < settings->n_rules; i++) {
-        if (people_confuse_groups(txn, &settings->rules[i], actor)) {
-            return settings->rules[i].group;
+        for (size_t k = 0; gates[i].kind == &gate_kind_approvals && k < settings->n_rules; k++) {
+            if (people_explain_exclusion(txn, &settings->rules[k], actor, why)) {
+                return true;
+            }
+        }
+        if (explain_in(txn, gates[i].parts, gates[i].n_parts, actor, why)) {
+            return true;
         }
     }
-    for (size_t i = 0; i < gate->n_parts && group == NULL; i++) {
-        group = confused_group_of(txn, &gate->parts[i], actor);
-    }
-    return group;
+    return false;
 }
 
-void approvals_explain_groups(struct catalog_txn *txn, const struct stage *stage,
-                              struct bytes actor, struct reason *why)
+void approvals_explain_exclusion(struct catalog_txn *txn, const struct stage *stage,
+                                 struct bytes actor, struct reason *why)
 {
-    size_t used = strlen(why->text);
-    const char *group = NULL;
-
-    for (size_t i = 0; i < stage->n_gates && group == NULL; i++) {
-        group = confused_group_of(txn, &stage->gates[i], actor);
-    }
-    if (group != NULL) {
-        snprintf(why->text + used, sizeof why->text - used,
-                 "; you are in the cluster group %s, but the gate uses the pipeline's own group of "
-                 "that name. To use the cluster group, an administrator must add \"group:%s\" to "
-                 "that list under \"groups\" in the pipeline",
-                 group, group);
-    }
+    (void)explain_in(txn, stage->gates, stage->n_gates, actor, why);
 }
 
 /* --- who can still approve -------------------------------------------------------------------- */
@@ -678,48 +620,64 @@ struct approver_search {
     const struct gate_input *input;
     bool shows_members;
     struct tally now;
-    struct tally best;        /* The tally after everyone who can approve has done so. */
-    unsigned unknown_rules;   /* The rules that more people may fit than were found. */
-    unsigned requester_rules; /* The rules that the requester could approve for otherwise. */
-    unsigned builder_rules;   /* The same for the users who count as builders. */
+    struct panel best;        /* The panel after everyone who can approve has done so. */
+    rule_set unknown_rules;   /* The rules that more people may fit than were found. */
+    struct bytes requester;   /* The first person who is ruled out only as a requester... */
+    rule_set requester_rules; /* ...and the rules that they could approve for otherwise. */
+    rule_set builder_rules;   /* The same for the users who count as builders. */
     size_t n_looks;
     struct approvers *out;
 };
 
+/* Would the person's approval for these rules fill a seat? It may be one of a rival, because the
+ * gate then has one person less to share. */
+static bool would_help(const struct tally *now, struct bytes person, rule_set rules)
+{
+    struct panel then = now->panel;
+    rule_set all = then.own | then.rivals;
+
+    seats_add(&then.seats, person, rules);
+    return then.is_distinct
+               ? seats_empty(&then.seats, all, NULL) < seats_empty(&now->panel.seats, all, NULL)
+               : panel_missing(&then, NULL) < now->missing;
+}
+
 /* Returns true if the account can approve, and its approval brings the gate closer to passing. */
 static bool examine_account(struct approver_search *search, struct bytes account)
 {
-    const struct approvals_settings *settings = search->input->gate->settings;
     const struct promotion *promotion = search->input->promotion;
+    const struct panel *panel = &search->now.panel;
     struct catalog_txn *txn = search->input->txn;
     bool has_right = gates_may_approve(txn, promotion, account, UINT64_MAX);
+    struct bytes person = catalog_person(txn, account);
+    rule_set listing, unless_requester, rules;
     struct user_record user;
-    struct tally then;
     struct role role;
-    unsigned rules;
 
     /* An identity provider may give the permission at the user's next login. */
     if (!has_right && ((catalog_user(txn, account, &user) == OK && !user_is_external(txn, &user)) ||
                        !account_search_has_outside_groups(txn))) {
         return false;
     }
-    rules = rules_of(txn, settings, account);
     role = role_of(txn, promotion, account);
-    if (!role_may_approve(settings, role)) {
-        role.is_requester = false;
-        search->builder_rules |= has_right && !role_may_approve(settings, role) ? rules : 0;
-        search->requester_rules |= has_right && role_may_approve(settings, role) ? rules : 0;
-        return false;
-    }
+    listing = rules_of(txn, panel, account);
+    rules = listing & rules_open_to(panel, role);
     if (!has_right) {
         search->unknown_rules |= rules;
         return false;
     }
-    seats_add(&search->best.seats, catalog_person(txn, account), rules);
-    then = search->now;
-    seats_add(&then.seats, catalog_person(txn, account), rules);
-    count_missing(settings, &then);
-    return then.missing < search->now.missing;
+    unless_requester = listing & rules_open_to(panel, (struct role){.is_builder = role.is_builder});
+    search->builder_rules |= listing & ~unless_requester;
+    if (unless_requester != rules &&
+        (search->requester.size == 0 || bytes_equal(search->requester, person))) {
+        search->requester = person;
+        search->requester_rules |= unless_requester;
+    }
+    if (rules == 0) {
+        return false;
+    }
+    seats_add(&search->best.seats, person, rules);
+    return would_help(&search->now, person, rules);
 }
 
 static void add_name(json_t *names, struct bytes name)
@@ -738,7 +696,7 @@ static bool add_account(void *data, struct bytes account)
 }
 
 /* entry: as for account_search_walk(). rule: the set that has only the entry's rule. */
-static void examine_entry(struct approver_search *search, struct bytes entry, unsigned rule)
+static void examine_entry(struct approver_search *search, struct bytes entry, rule_set rule)
 {
     struct names accounts = {.n = 0};
     struct account_search walk = {.txn = search->input->txn, .looks_max = LOOKS_MAX};
@@ -770,39 +728,39 @@ static void examine_entry(struct approver_search *search, struct bytes entry, un
 static bool find_approvers(const struct gate_input *input, bool shows_members,
                            struct approvers *out)
 {
-    const struct approvals_settings *settings = input->gate->settings;
     struct approver_search search = {.input = input, .shows_members = shows_members, .out = out};
+    struct panel *best = &search.best;
+    rule_set lacking;
 
     count_approvals(input, &search.now);
-    search.best = search.now;
+    *best = search.now.panel;
+    best->rivals &= ~best->optional; /* Further approvals may let those gates use other parts. */
     out->needs_several |= search.now.missing > 1;
-    for (size_t k = 0; k < settings->n_rules; k++) {
-        const json_t *users = settings->rules[k].users;
+    for (size_t k = 0; k < best->n_rules; k++) {
+        const json_t *users = best->rules[k]->users;
 
         if (users == NULL) {
-            examine_entry(&search, BYTES_NONE, 1u << k);
+            examine_entry(&search, BYTES_NONE, RULE_BIT(k));
         }
         for (size_t i = 0; i < json_array_size(users); i++) {
-            examine_entry(&search, bytes_of_string(json_string_value(json_array_get(users, i))),
-                          1u << k);
+            examine_entry(&search, json_bytes(json_array_get(users, i)), RULE_BIT(k));
         }
     }
-    for (size_t k = 0; k < settings->n_rules; k++) {
-        if ((search.unknown_rules >> k & 1) != 0) {
-            search.best.seats.wanted[k] = 0;
+    for (size_t k = 0; k < best->n_rules; k++) {
+        if ((search.unknown_rules & RULE_BIT(k)) != 0) {
+            best->seats.wanted[k] = 0;
         }
     }
-    count_missing(settings, &search.best);
-    if (search.best.missing == 0) {
+    if (panel_missing(best, &lacking) == 0) {
         return true;
     }
-    out->short_rule = &settings->rules[__builtin_ctz(search.best.lacking)];
-    out->excludes_builder |= (search.builder_rules & search.best.lacking) != 0;
+    out->short_rule = best->rules[__builtin_ctzll(lacking)];
+    out->excludes_builder |= (search.builder_rules & lacking) != 0;
     if (search.requester_rules != 0) {
-        seats_add(&search.best.seats, catalog_person(input->txn, input->promotion->requester),
-                  search.requester_rules);
-        count_missing(settings, &search.best);
-        out->needs_requester |= search.best.missing == 0;
+        seats_add(&best->seats, search.requester, search.requester_rules);
+        if (panel_missing(best, NULL) == 0) {
+            out->needed_requester = search.requester;
+        }
     }
     return false;
 }

@@ -37,11 +37,10 @@ bool approvals_want_renewal(struct catalog_txn *txn, const struct stage *stage,
 bool approvals_rule_out(struct catalog_txn *txn, const struct gate *gate,
                         const struct promotion *promotion, struct bytes actor);
 
-/* If the actor is in a cluster group that has the same name as a group of the pipeline, and is
- * therefore not counted by one of the stage's gates, append a hint to the refusal in `why`. Never
- * call it from apply, which stores refusals. */
-void approvals_explain_groups(struct catalog_txn *txn, const struct stage *stage,
-                              struct bytes actor, struct reason *why);
+/* Appends the hint of people_explain_exclusion() for the first rule of the stage that has one to
+ * the refusal in `why`. Never call it from apply, which stores refusals. */
+void approvals_explain_exclusion(struct catalog_txn *txn, const struct stage *stage,
+                                 struct bytes actor, struct reason *why);
 
 /* Who can still approve a promotion. It serves advice, and is never stored. */
 struct approvers {
@@ -54,7 +53,9 @@ struct approvers {
      * is NULL if there are enough people, or if that is unknown. It is borrowed from the pipeline.
      */
     const struct people_rule *short_rule;
-    bool needs_requester;  /* With short_rule: the requester is the only approver who is missing. */
+    /* With short_rule: the person who could fill the last seat if they had not made the request, or
+     * empty. Borrowed from the transaction or the pipeline. */
+    struct bytes needed_requester;
     bool excludes_builder; /* With short_rule: an approver is ruled out as the image's builder. */
 };
 
@@ -68,10 +69,5 @@ void approvals_find_approvers(const struct gate_input *input, bool shows_members
  * text for each rule that lacks approvals and names people, unless the list has it. Of an any-gate,
  * those of its first gate of approvals. */
 void approvals_name_awaited(const struct gate_input *input, json_t *names);
-
-/* For warnings: true if one approval may count for a rule of each gate or, if both are the same,
- * for two of its rules. False for other types of gates, and where "distinct: false" says that this
- * is meant. */
-bool approvals_may_count_twice(const struct gate *gate, const struct gate *other);
 
 #endif

@@ -152,24 +152,14 @@ struct base_check {
 static void refuse(const struct base_check *check, bool is_old)
 {
     const struct base_settings *settings = check->input->gate->settings;
-    /* A recompressed layer cannot be told from another one: the catalog has only the digests of
-     * stored bytes, and the diff_ids of a config are the pusher's claim. */
-    bool may_be_recompressed = !is_old && !replays_below(check->input->txn, LEVEL_8);
-    char digest[DIGEST_TEXT_MAX];
 
-    digest_format(&check->item->root, digest);
-    gate_refuse(check->out, GATE_FAIL, is_old ? "BASE_OUTDATED" : "BASE_UNKNOWN");
-    snprintf(check->out->text, sizeof check->out->text, "%.19s of %.*s %s", digest,
-             BYTES_ARG(check->item->source),
-             is_old ? "is built on a base that was replaced too long ago"
-                    : "does not begin with the layers of a base that the gate lists");
-    snprintf(check->out->next, sizeof check->out->next, "build it on %.*s as it is now%s",
-             gate_width(check->out, 200), json_string_value(json_array_get(settings->bases, 0)),
-             may_be_recompressed
-                 ? "; if it is, its layers may have been compressed again, which changes their "
-                   "digests: build without force-compression=true, or publish the base with the "
-                   "same compression"
-                 : "");
+    /* A recompressed layer cannot be told from another one: the catalog has only the digests of
+     * stored bytes, and the diff_ids of a config are the pusher's claim. The fix says so. */
+    gate_fail(check->out, is_old ? "BASE_OUTDATED" : "BASE_UNKNOWN",
+              MESSAGE(is_old ? SAY_BASE_OUTDATED : SAY_BASE_UNKNOWN, GATE_IMAGE(check->item),
+                      &check->item->root),
+              MESSAGE(is_old ? FIX_BASE_OUTDATED : FIX_BASE_UNKNOWN,
+                      json_string_value(json_array_get(settings->bases, 0))));
 }
 
 static void visit_image(void *data, const struct image_manifest *manifest)
@@ -212,10 +202,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         gate_blame(out, input->promotion, i);
     }
     if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "%zu %s built on what the gate lists",
-                 input->promotion->n_items,
-                 gate_words(input->txn, input->promotion, input->promotion->n_items, "image is",
-                            "images are"));
+        gate_say(out, MESSAGE(SAY_BASES, input->promotion->n_items));
     }
 }
 
@@ -224,5 +211,6 @@ static const char *const members[] = {"bases", "maxAge", NULL};
 const struct gate_kind gate_kind_base_image = {.name = "base-image",
                                                .members = members,
                                                .is_about_newness = true,
+                                               .judges_each_image = true,
                                                .parse = parse,
                                                .decide = decide};

@@ -6,7 +6,7 @@
 #include "promotion/gates/gates.h"
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/wording/sentence.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -23,6 +23,7 @@ static const struct {
     {"ANSWER_MISSING", "a question is not answered"},
     {"ARTIFACT_TYPE_DENIED", "wrong type of artifact"},
     {"ATTACHMENT_CONFLICT", "attachments are being merged"},
+    {"ATTACHMENT_UNREAD", "attachments are being checked"},
     {"ATTESTATION_DENIED", "an attestation does not match"},
     {"ATTESTATION_MISSING", "an attestation is missing"},
     {"AUTOMATIC_HELD", "held after a rollback"},
@@ -85,7 +86,8 @@ static const struct {
     {"SCAN_MISSING", "not scanned"},
     {"SCAN_OUTDATED", "scanned too long ago"},
     {"SCAN_OVERDUE", "its scan is overdue"},
-    {"SCAN_TOO_LARGE", "too many vulnerabilities to list"},
+    {"SCAN_REFUSED", "its newest report is not accepted"},
+    {"SCAN_TOO_LARGE", "its scan report is too large"},
     {"SCAN_WAITING", "waits for its scan"},
     {"SIGNATURE_MISSING", "a signature is missing"},
     {"SOAK_NOT_CURRENT", "no longer in the source stage"},
@@ -119,9 +121,9 @@ static const struct {
     {"WINDOW_CLOSED", "outside of its window"},
 };
 
-static const char *code_words(const char *code, char text[REMEDY_SIZE])
+static const char *code_words(const char *code, char text[SENTENCE_SIZE])
 {
-    snprintf(text, REMEDY_SIZE, "%s", code);
+    snprintf(text, SENTENCE_SIZE, "%s", code);
     for (char *c = text; *c != '\0'; c++) {
         *c = (char)(*c == '_' ? ' ' : tolower((unsigned char)*c));
     }
@@ -138,18 +140,20 @@ bool gate_brief_names_findings(struct bytes code)
     return bytes_starts_with(code, BYTES_LITERAL("VULNERABILITY_"));
 }
 
-static const char *words_of(const struct gate_outcome *outcome, char text[REMEDY_SIZE])
+static const char *words_of(const struct gate_outcome *outcome, char text[SENTENCE_SIZE])
 {
+    struct message_clause finding;
+
     if (outcome->result == GATE_PASS) {
         return is_passed_over(outcome) ? "does not apply" : "passes";
     }
     if (outcome->result == GATE_OVERRIDDEN) {
         return "overridden";
     }
-    if (gate_brief_names_findings(bytes_of_string(outcome->code))) {
-        /* The text may have been cut before the finding. */
-        return remedy_reword_detail(outcome->text + strnlen(outcome->text, outcome->finding_at),
-                                    text, REMEDY_SIZE);
+    if (gate_brief_names_findings(bytes_of_string(outcome->code)) &&
+        message_find(bytes_of_string(outcome->text), SAY_FINDING, &finding) &&
+        finding.n_values == 2) {
+        return sentence_write(finding.values[1].text, text, SENTENCE_SIZE);
     }
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcmp(words[i].code, outcome->code) == 0) {
@@ -162,7 +166,7 @@ static const char *words_of(const struct gate_outcome *outcome, char text[REMEDY
 void gate_brief(const struct gate_input *input, const struct gate_outcome *outcome, json_t *view)
 {
     const struct gate *gate = input->gate;
-    char memory[REMEDY_SIZE];
+    char memory[SENTENCE_SIZE];
     const char *said = words_of(outcome, memory);
     bool is_check = outcome->check[0] != '\0' && outcome->result != GATE_PASS &&
                     outcome->result != GATE_OVERRIDDEN;
@@ -172,7 +176,7 @@ void gate_brief(const struct gate_input *input, const struct gate_outcome *outco
     json_object_set_new(view, "short", text != NULL ? text : json_string("does not pass"));
     if (outcome->tally_at > 0) {
         json_object_set_new(view, "cause",
-                            json_of_text(bytes_of(outcome->text, outcome->tally_at)));
+                            sentence_json(bytes_of(outcome->text, outcome->tally_at)));
     }
     if (gate != NULL && gate->kind->sum_up != NULL && outcome->result != GATE_OVERRIDDEN &&
         !is_passed_over(outcome)) {

@@ -4,12 +4,12 @@
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
 #include "promotion/gates/evidence.h"
+#include "promotion/gates/fact_summary.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/findings.h"
 #include "store/catalog/replay.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static void note(struct evidence_case *one, struct cause cause)
@@ -20,9 +20,9 @@ static void note(struct evidence_case *one, struct cause cause)
 }
 
 void cause_note(struct evidence_case *one, enum cause_rank rank, const struct digest *evidence,
-                const char *why)
+                enum message_code why)
 {
-    note(one, (struct cause){rank, *evidence, bytes_of_string(why), false});
+    note(one, (struct cause){rank, *evidence, why});
 }
 
 static bool is_of_kind(const struct evidence_case *one, const struct evidence_fact *fact)
@@ -39,9 +39,7 @@ static void note_other_gate(struct evidence_case *one, const struct digest *evid
 {
     if (one->rule->wants_signatures &&
         bytes_starts_with(type, BYTES_LITERAL("https://slsa.dev/provenance/"))) {
-        cause_note(one, CAUSE_OTHER_GATE, evidence,
-                   "it is provenance, not a signature; to require it, use a gate of type "
-                   "provenance");
+        cause_note(one, CAUSE_OTHER_GATE, evidence, SAY_IS_PROVENANCE);
     }
 }
 
@@ -55,17 +53,21 @@ static void note_refusal(struct evidence_case *one, const struct finding_refusal
     if (refusal->has_type) {
         rank = is_of_kind(one, &claimed) ? CAUSE_REJECTED : CAUSE_UNRELATED;
     }
-    note(one, (struct cause){rank, refusal->evidence, refusal->text, true});
+    note(one, (struct cause){rank, refusal->evidence, SAY_NOTHING, refusal->text});
     note_other_gate(one, &refusal->evidence, refusal->type);
 }
 
 static void note_unfit(struct evidence_case *one, const struct evidence_fact *fact)
 {
     if (!one->is_wanted(one, fact)) {
-        cause_note(one, CAUSE_UNFIT, &fact->evidence,
-                   "it does not have the format or the annotations that the gate requires");
+        cause_note(one, CAUSE_UNFIT, &fact->evidence, SAY_UNFIT);
     } else if (!evidence_is_recent(one, fact, one->rule->max_age_ms)) {
-        cause_note(one, CAUSE_UNFIT, &fact->evidence, "it is older than max_age allows");
+        json_t *details = fact_summary(one, fact);
+
+        cause_note(one, CAUSE_UNFIT, &fact->evidence,
+                   evidence_is_undated(one, details) ? SAY_TIME_UNREADABLE
+                                                     : SAY_OLDER_THAN_MAX_AGE);
+        json_decref(details);
     }
 }
 
@@ -97,34 +99,31 @@ void cause_find(struct evidence_case *one)
     }
     /* One signature may count for several identities, of which the gate lists only some. */
     if (of_other != NULL && !has_listed) {
-        cause_note(one, CAUSE_UNFIT, &of_other->evidence, "the gate does not list its signer");
+        cause_note(one, CAUSE_UNFIT, &of_other->evidence, SAY_SIGNER_UNLISTED);
     }
 }
 
-void cause_describe(const struct evidence_case *one, char *text, size_t size)
+void cause_describe(struct evidence_case *one)
 {
     struct cause cause = one->cause;
-    char digest[DIGEST_TEXT_MAX];
 
     PRE(cause.rank != CAUSE_NONE);
     /* With onMissing, any rejection is the reason why the gate fails. */
-    if (!cause.is_refusal && one->is_bare && one->findings.n_refusals > 0 &&
+    if (cause.why != SAY_NOTHING && one->is_bare && one->findings.n_refusals > 0 &&
         one->rule->on_missing != EVIDENCE_MISSING_FAILS) {
         const struct finding_refusal *first = &one->findings.refusals[0];
 
-        cause = (struct cause){CAUSE_UNRELATED, first->evidence, first->text, true};
+        cause = (struct cause){CAUSE_UNRELATED, first->evidence, SAY_NOTHING, first->text};
     }
-    digest_format(&cause.evidence, digest);
-    snprintf(text, size, "; %s%.19s does not count: " BYTES_FMT,
-             cause.is_refusal ? "" : "the one in ", digest, BYTES_ARG(cause.why));
+    gate_say_more(one->out, cause.why == SAY_NOTHING
+                                ? MESSAGE(SAY_REFUSED, &cause.evidence, cause.refusal)
+                                : MESSAGE(SAY_IGNORED, &cause.evidence, MESSAGE(cause.why)));
 }
 
 void cause_add_rejection(struct evidence_case *one)
 {
-    size_t used = strlen(one->out->text);
-
     if (one->out->result == GATE_FAIL && !one->out->is_by_scanner && !one->is_cause_named &&
         one->findings.n_facts == 0 && one->cause.rank == CAUSE_REJECTED) {
-        cause_describe(one, one->out->text + used, sizeof one->out->text - used);
+        cause_describe(one);
     }
 }

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "promotion/wording/message.h"
 
 #include <stddef.h>
 
@@ -26,18 +27,18 @@ enum cause_rank {
 struct cause {
     enum cause_rank rank;
     struct digest evidence;
-    struct bytes why; /* Static, or borrowed from the transaction. */
-    bool is_refusal;  /* The verifier wrote why. */
+    enum message_code why; /* SAY_NOTHING: the verifier refused it. */
+    struct bytes refusal;  /* What the verifier wrote, borrowed from the transaction. */
 };
 
-/* Keep this cause for the case, if it is more relevant than those before it. why is static. */
+/* Keep this cause for the case, if it is more relevant than those before it. */
 void cause_note(struct evidence_case *one, enum cause_rank rank, const struct digest *evidence,
-                const char *why);
+                enum message_code why);
 /* Note the causes among all findings of the case. Call it before any fact is dropped, and after
  * one->is_wanted is set. */
 void cause_find(struct evidence_case *one);
-/* Write the end of a sentence that names the cause, from "; " on. The case must have a cause. */
-void cause_describe(const struct evidence_case *one, char *text, size_t size);
+/* Add the cause to the outcome's text. The case must have a cause. */
+void cause_describe(struct evidence_case *one);
 /* After the check: if the gate fails for evidence that is outdated or does not match, also name
  * rejected evidence of the wanted kind, which may have been meant to replace it. */
 void cause_add_rejection(struct evidence_case *one);

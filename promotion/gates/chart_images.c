@@ -212,7 +212,7 @@ struct chart_walk {
     const struct gate_input *input;
     const struct chart_settings *settings;
     struct gate_outcome *out;
-    struct bytes chart;   /* The repository of the current chart. */
+    const struct promotion_item *chart; /* The current chart. */
     const char *subchart; /* The name of the subchart that is being checked, or NULL. */
     size_t n_charts, n_images, n_external, n_missing, n_empty;
     size_t reads_left;
@@ -221,32 +221,22 @@ struct chart_walk {
 
 static void refuse_too_many(const struct chart_walk *walk)
 {
-    struct gate_outcome *out = walk->out;
-
-    gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
-    snprintf(out->text, sizeof out->text,
-             "the promotion has more than %d charts, or they declare more than %u images",
-             CHARTS_MAX, IMAGES_MAX);
-    snprintf(out->next, sizeof out->next, "split the promotion");
+    gate_fail(walk->out, "CHART_IMAGES_UNREADABLE",
+              MESSAGE(SAY_TOO_MANY_CHARTS, CHARTS_MAX, IMAGES_MAX), MESSAGE(FIX_SPLIT));
 }
 
 static void refuse_foreign(const struct chart_walk *walk, const struct chart_image *image)
 {
-    struct gate_outcome *out = walk->out;
-
-    gate_refuse(out, GATE_FAIL, "CHART_IMAGE_FOREIGN");
-    snprintf(out->text, sizeof out->text,
-             "the chart %.*s declares %.*s, which is not an image of this pipeline",
-             BYTES_ARG(walk->chart), BYTES_ARG(image->text));
-    snprintf(out->next, sizeof out->next,
-             "if the image's host is this registry, add the host to the gate's registries; to "
-             "allow an image from outside the pipeline, add a pattern to the gate's external");
+    gate_fail(
+        walk->out, "CHART_IMAGE_FOREIGN",
+        MESSAGE(SAY_CHART_DECLARES, GATE_IMAGE(walk->chart), image->text, MESSAGE(SAY_IS_FOREIGN)),
+        MESSAGE(FIX_FOREIGN_IMAGE));
 }
 
 /* Counts a missing image. Returns true for the first, whose next step the caller then writes.
- * state: words that the stage's name follows. */
+ * state: a message whose value is the stage's name. */
 static bool await_image(struct chart_walk *walk, const struct chart_image *image,
-                        struct bytes repository, const char *state, const char *end)
+                        struct bytes repository, enum message_code state)
 {
     struct gate_outcome *out = walk->out;
 
@@ -255,8 +245,8 @@ static bool await_image(struct chart_walk *walk, const struct chart_image *image
     }
     gate_refuse(out, GATE_PENDING, "CHART_IMAGE_MISSING");
     out->awaited_repository = change_head(repository);
-    snprintf(out->text, sizeof out->text, "the chart %.*s declares %.*s, which %s %s%s",
-             BYTES_ARG(walk->chart), BYTES_ARG(image->text), state, walk->input->stage->name, end);
+    gate_say(out, MESSAGE(SAY_CHART_DECLARES, GATE_IMAGE(walk->chart), image->text,
+                          MESSAGE(state, walk->input->stage->name)));
     return true;
 }
 
@@ -283,16 +273,11 @@ static void check_quarantines(struct chart_walk *walk, const struct chart_image 
     } else {
         walk->reads_left = 0; /* The failed search may have been long. */
     }
-    if (is_held && await_image(walk, image, repository, "is quarantined in stage", "")) {
+    if (is_held && await_image(walk, image, repository, SAY_QUARANTINED_IN)) {
         out->ready_ms = hold.until_ms;
-        snprintf(out->next, sizeof out->next,
-                 "promote a chart that declares another image, or wait until the quarantine ends; "
-                 "this promotion then continues automatically");
-    } else if (!is_held && !is_read &&
-               await_image(walk, image, repository, "could not be checked for quarantines in stage",
-                           "")) {
-        snprintf(out->next, sizeof out->next,
-                 "promote fewer charts at once; if the image is incomplete, promote it again");
+        gate_advise(out, MESSAGE(FIX_QUARANTINED_IMAGE));
+    } else if (!is_held && !is_read && await_image(walk, image, repository, SAY_UNCHECKED_IN)) {
+        gate_advise(out, MESSAGE(FIX_FEWER_CHARTS));
     }
 }
 
@@ -315,15 +300,11 @@ static void check_image(struct chart_walk *walk, const struct chart_image *image
             check_quarantines(walk, image, repository, &digest);
         }
     } else if (presence != PRESENCE_NO_TAG) {
-        if (await_image(walk, image, repository, presence_describe(presence), "")) {
+        if (await_image(walk, image, repository, presence_describe(presence))) {
             presence_advise(walk->input->txn, presence, stage, out->next, sizeof out->next);
         }
-    } else if (await_image(walk, image, repository, "is neither in stage",
-                           " nor in this promotion")) {
-        snprintf(out->next, sizeof out->next,
-                 "promote the chart's images to stage %s, each with a tag; this promotion then "
-                 "continues automatically",
-                 stage->name);
+    } else if (await_image(walk, image, repository, SAY_NOT_PROMOTED_TO)) {
+        gate_advise(out, MESSAGE(FIX_PROMOTE_IMAGES, stage->name));
     }
 }
 
@@ -354,14 +335,10 @@ static void read_list(struct chart_walk *walk, const char *name, const json_t *l
     size_t line = json_is_string(list) ? chart_list_read(json_bytes(list), visit_image, walk) : 1;
 
     if (line > 0 && out->result != GATE_FAIL) {
-        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
-        snprintf(out->text, sizeof out->text,
-                 "the chart %.*s has an error in line %zu of its annotation %s%s%s",
-                 BYTES_ARG(walk->chart), line, name, walk->subchart != NULL ? " in subchart " : "",
-                 walk->subchart != NULL ? walk->subchart : "");
-        snprintf(out->next, sizeof out->next,
-                 "write the annotation as a YAML block list in which each entry has one line "
-                 "\"image: REFERENCE\", then push and promote the chart again");
+        gate_fail(
+            out, "CHART_IMAGES_UNREADABLE",
+            MESSAGE(SAY_CHART_LIST_INVALID, GATE_IMAGE(walk->chart), line, name, walk->subchart),
+            MESSAGE(FIX_CHART_LIST_INVALID));
     }
 }
 
@@ -389,14 +366,9 @@ static void check_empty(struct chart_walk *walk, bool has_title)
         walk->n_empty++;
         return;
     }
-    gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNDECLARED");
-    snprintf(out->text, sizeof out->text, "the chart %.*s %s", BYTES_ARG(walk->chart),
-             has_title ? "declares no images"
-                       : "was pushed without the annotations of its Chart.yaml");
-    snprintf(out->next, sizeof out->next, "%s",
-             has_title ? "list its images in the annotation artifacthub.io/images of Chart.yaml; "
-                         "for charts without images, set allow_empty in the gate"
-                       : "push the chart with Helm 3.12 or later, and promote it again");
+    gate_fail(out, "CHART_IMAGES_UNDECLARED",
+              MESSAGE(has_title ? SAY_CHART_EMPTY : SAY_CHART_UNANNOTATED, GATE_IMAGE(walk->chart)),
+              MESSAGE(has_title ? FIX_CHART_EMPTY : FIX_CHART_UNANNOTATED));
 }
 
 static void check_chart(struct chart_walk *walk, struct bytes text)
@@ -406,12 +378,9 @@ static void check_chart(struct chart_walk *walk, struct bytes text)
 
     if (text.size > 0 && (json_parse(text, CHART_ANNOTATIONS_MAX, &annotations, NULL) != OK ||
                           !json_is_object(annotations))) {
-        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_UNREADABLE");
-        snprintf(out->text, sizeof out->text,
-                 "the annotations of the chart %.*s are too large or cannot be read",
-                 BYTES_ARG(walk->chart));
-        snprintf(out->next, sizeof out->next,
-                 "shorten the annotations in Chart.yaml, then push and promote the chart again");
+        gate_fail(out, "CHART_IMAGES_UNREADABLE",
+                  MESSAGE(SAY_CHART_UNREADABLE, GATE_IMAGE(walk->chart)),
+                  MESSAGE(FIX_CHART_UNREADABLE));
     }
     if (lacks_images(walk, annotations)) {
         check_empty(walk, json_object_get(annotations, TITLE) != NULL);
@@ -430,15 +399,9 @@ static void check_subchart(struct chart_walk *walk, const json_t *subchart)
     if (is_empty && walk->settings->allows_empty) {
         walk->n_empty++;
     } else if (is_empty) {
-        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_INCOMPLETE");
-        snprintf(out->text, sizeof out->text,
-                 "the list of images of the chart %.*s is incomplete, because its subchart %s "
-                 "declares none",
-                 BYTES_ARG(walk->chart), walk->subchart);
-        snprintf(
-            out->next, sizeof out->next,
-            "list the subchart's images in the annotation artifacthub.io/images of its "
-            "Chart.yaml; if it has none, or the chart lists them, set allow_empty in the gate");
+        gate_fail(out, "CHART_IMAGES_INCOMPLETE",
+                  MESSAGE(SAY_SUBCHART_EMPTY, GATE_IMAGE(walk->chart), walk->subchart),
+                  MESSAGE(FIX_SUBCHART_EMPTY));
     }
     walk->subchart = NULL;
 }
@@ -452,12 +415,8 @@ static void check_subcharts(struct chart_walk *walk, const struct image_manifest
 
     if (!subcharts_find(walk->input->txn, chart, walk->input->now_ms, &text)) {
         if (out->result == GATE_PASS) {
-            gate_refuse(out, GATE_PENDING, "CHART_NOT_READ");
-            snprintf(out->text, sizeof out->text,
-                     "the chart %.*s has not been searched for subcharts yet",
-                     BYTES_ARG(walk->chart));
-            snprintf(out->next, sizeof out->next,
-                     "wait a moment; this promotion then continues automatically");
+            gate_wait(out, "CHART_NOT_READ", MESSAGE(SAY_CHART_NOT_READ, GATE_IMAGE(walk->chart)),
+                      MESSAGE(FIX_WAIT_A_MOMENT));
         }
         return;
     }
@@ -465,16 +424,12 @@ static void check_subcharts(struct chart_walk *walk, const struct image_manifest
                     ? json_object_get(description, "subcharts")
                     : NULL;
     if (!json_is_array(subcharts)) {
-        gate_refuse(out, GATE_FAIL, "CHART_IMAGES_INCOMPLETE");
-        snprintf(out->text, sizeof out->text,
-                 "the subcharts of the chart %.*s cannot be read, because its archive is %s",
-                 BYTES_ARG(walk->chart),
-                 bytes_equal_string(json_member_bytes(description, "error"), "too_large")
-                     ? "too large"
-                     : "damaged");
-        snprintf(
-            out->next, sizeof out->next,
-            "package the chart with helm package, or split it; then push and promote it again");
+        bool is_large = bytes_equal_string(json_member_bytes(description, "error"), "too_large");
+
+        gate_fail(out, "CHART_IMAGES_INCOMPLETE",
+                  MESSAGE(is_large ? SAY_ARCHIVE_TOO_LARGE : SAY_ARCHIVE_DAMAGED,
+                          GATE_IMAGE(walk->chart)),
+                  MESSAGE(FIX_ARCHIVE));
     }
     for (size_t i = 0; i < json_array_size(subcharts) && out->result != GATE_FAIL; i++) {
         check_subchart(walk, json_array_get(subcharts, i));
@@ -502,26 +457,20 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
 static void conclude(const struct chart_walk *walk)
 {
     struct gate_outcome *out = walk->out;
-    size_t used = strlen(out->text);
 
     if (out->result == GATE_PENDING && walk->n_missing > 1) {
-        snprintf(out->text + used, sizeof out->text - used, " (%zu declared images are missing)",
-                 walk->n_missing);
+        gate_say(out, MESSAGE(SAY_CHART_IMAGES_MISSING, message_quote(out->text), walk->n_missing));
     } else if (out->result == GATE_PASS && walk->n_charts == 0) {
         out->code = GATE_NOT_APPLICABLE;
-        snprintf(out->text, sizeof out->text, "nothing was checked: the promotion has no chart");
+        gate_say(out, MESSAGE(SAY_NO_CHART));
     } else if (out->result == GATE_PASS) {
-        used = (size_t)snprintf(out->text, sizeof out->text,
-                                "declared images in stage %s or in this promotion: %zu",
-                                walk->input->stage->name, walk->n_images - walk->n_external);
+        gate_say(out, MESSAGE(SAY_CHART_IMAGES, walk->input->stage->name,
+                              walk->n_images - walk->n_external));
         if (walk->n_external > 0) {
-            used += (size_t)snprintf(out->text + used, sizeof out->text - used,
-                                     "; external images, which were not checked: %zu",
-                                     walk->n_external);
+            gate_say_more(out, MESSAGE(SAY_EXTERNAL_IMAGES, walk->n_external));
         }
         if (walk->n_empty > 0) {
-            snprintf(out->text + used, sizeof out->text - used,
-                     "; charts that declare no images: %zu", walk->n_empty);
+            gate_say_more(out, MESSAGE(SAY_EMPTY_CHARTS, walk->n_empty));
         }
     }
 }
@@ -537,14 +486,11 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     for (size_t i = 0; i < input->promotion->n_items && out->result != GATE_FAIL; i++) {
         const struct promotion_item *item = &input->promotion->items[i];
 
-        walk.chart = item->source;
+        walk.chart = item;
         if (scope_has_item(input->txn, input->gate, item) &&
             !image_walk(input->txn, item->source, &item->root, visit_manifest, &walk)) {
-            gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");
-            snprintf(out->text, sizeof out->text,
-                     "%.*s is incomplete or too large, so it cannot be searched for charts",
-                     BYTES_ARG(item->source));
-            snprintf(out->next, sizeof out->next, "push it again");
+            gate_fail(out, "IMAGE_INCOMPLETE", MESSAGE(SAY_CHART_INCOMPLETE, GATE_IMAGE(item)),
+                      MESSAGE(FIX_PUSH_AGAIN));
         }
     }
     conclude(&walk);

@@ -5,10 +5,12 @@
 #include "base/text/document.h"
 #include "base/text/name.h"
 #include "base/text/wildcard.h"
+#include "promotion/gates/failures.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 
@@ -20,7 +22,7 @@ constexpr unsigned TEXT_MAX = 200;
 
 struct question {
     const char *id, *text;
-    const char *answer; /* A pattern; NULL: any text that is not empty. */
+    const char *answer; /* A pattern; NULL: any text that is not blank. */
 };
 
 struct checklist_settings {
@@ -94,37 +96,48 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 
 static void refuse(const struct question *question, const char *answer, struct gate_outcome *out)
 {
-    gate_refuse(out, GATE_FAIL, answer == NULL ? "ANSWER_MISSING" : "ANSWER_DENIED");
-    snprintf(out->text, sizeof out->text, "%.64s: %.*s%s%.*s", question->id, gate_width(out, 200),
-             question->text != NULL ? question->text : "has to be answered",
-             answer != NULL ? "; not by " : "", gate_width(out, 100), answer != NULL ? answer : "");
-    snprintf(out->next, sizeof out->next, "ask again with --answer %.64s=%.*s", question->id,
-             gate_width(out, 128), question->answer != NULL ? question->answer : "...");
+    gate_fail(
+        out, answer == NULL ? "ANSWER_MISSING" : "ANSWER_DENIED",
+        MESSAGE(answer == NULL ? SAY_ANSWER_MISSING : SAY_ANSWER_DENIED, question->id,
+                question->text != NULL ? MESSAGE(SAY_QUOTE, question->text)
+                                       : MESSAGE(SAY_NO_QUESTION),
+                answer),
+        MESSAGE(FIX_ANSWER, question->id, question->answer != NULL ? question->answer : "..."));
 }
 
-static void decide(const struct gate_input *input, struct gate_outcome *out)
+/* From LEVEL_12 on, spaces are no answer. Unset variables leave them in `--answer "why=$A $B"`. */
+static bool is_blank(struct catalog_txn *txn, const char *answer)
+{
+    return answer[catalog_level(txn) >= LEVEL_12 ? strspn(answer, " \t\r\n") : 0] == '\0';
+}
+
+static void list_failures(const struct gate_input *input, const struct failure_visitor *visitor)
 {
     const struct checklist_settings *settings = input->gate->settings;
     json_t *answers = NULL;
-    size_t i;
 
     if (input->promotion->answers.size == 0 ||
         json_parse(input->promotion->answers, ANSWERS_MAX, &answers, NULL) != OK) {
         answers = NULL;
     }
-    for (i = 0; i < settings->n && out->result == GATE_PASS; i++) {
+    for (size_t i = 0; i < settings->n; i++) {
         const struct question *one = &settings->questions[i];
         const char *answer = json_string_value(json_object_get(answers, one->id));
+        struct gate_outcome failure = {};
 
-        if (answer == NULL || answer[0] == '\0' ||
+        if (answer == NULL || is_blank(input->txn, answer) ||
             (one->answer != NULL && !pattern_match(one->answer, bytes_of_string(answer)))) {
-            refuse(one, answer, out);
+            refuse(one, answer, &failure);
+            visitor->visit(visitor->data, &failure);
         }
     }
-    if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "every question is answered");
-    }
     json_decref(answers);
+}
+
+static void decide(const struct gate_input *input, struct gate_outcome *out)
+{
+    gate_say(out, MESSAGE(SAY_ANSWERED));
+    list_failures(input, &(struct failure_visitor){failures_keep_first, out});
 }
 
 static const char *const members[] = {"questions", NULL};
@@ -134,4 +147,5 @@ const struct gate_kind gate_kind_checklist = {.name = "checklist",
                                               .is_about_newness = true,
                                               .judges_withdrawals = true,
                                               .parse = parse,
-                                              .decide = decide};
+                                              .decide = decide,
+                                              .list_failures = list_failures};

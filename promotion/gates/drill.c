@@ -2,7 +2,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/text/duration.h"
 #include "base/text/field_name.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
@@ -13,9 +12,6 @@
 #include "store/catalog/replay.h"
 #include "store/catalog/sites.h"
 #include "store/catalog/stamps.h"
-
-#include <inttypes.h>
-#include <stdio.h>
 
 /* "drill": the cluster recently passed its failover drills. For each of "kinds", the newest stored
  * drill of that kind is not older than maxAge (log time), lost nothing, read no stale data, met its
@@ -163,20 +159,11 @@ static struct newest find_newest(struct catalog_txn *txn, const char *kind, bool
     return newest;
 }
 
-static void way_out(const struct gate_input *input, const char *kind, struct gate_outcome *out)
+static void refuse(const char *code, const char *kind, struct message text,
+                   struct gate_outcome *out)
 {
-    if (gate_has_new_texts(input->txn, input->promotion)) {
-        snprintf(out->next, sizeof out->next,
-                 strcmp(kind, "handover") == 0
-                     ? "an administrator has to run: caisson drill %s"
-                     : "an administrator has to run the drill %s: see caisson drill --help",
-                 kind);
-        return;
-    }
-    snprintf(out->next, sizeof out->next,
-             "an administrator runs: caisson drill %s (with --hook or --cluster-dir unless it is "
-             "handover), and the result counts as soon as the cluster keeps it",
-             kind);
+    gate_fail(out, code, text,
+              MESSAGE(strcmp(kind, "handover") == 0 ? FIX_RUN_HANDOVER : FIX_RUN_DRILL, kind));
 }
 
 static void decide_kind(const struct gate_input *input, const char *kind, struct gate_outcome *out)
@@ -188,97 +175,59 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
                      !replays_below(input->txn, LEVEL_9);
     bool is_foreign = newest.is_found && !takes_any && !replays_below(input->txn, LEVEL_8) &&
                       !ran_here(input->txn, &newest.record, kind);
-    char age[DURATION_TEXT_MAX], limit[DURATION_TEXT_MAX];
     uint64_t age_ms;
 
     if (is_foreign) {
         newest = find_newest(input->txn, kind, true);
     }
     if (!newest.is_found) {
-        gate_refuse(out, GATE_FAIL, "DRILL_MISSING");
-        snprintf(out->text, sizeof out->text,
-                 !is_foreign ? "the cluster keeps no drill of kind %s"
-                 : strcmp(kind, STANDBY_DRILL) == 0
-                     ? "no drill of kind %s rehearsed the current standby site of this cluster"
-                     : "no drill of kind %s ran in this cluster: those from before a "
-                       "restore or recovery are of another cluster, and do not count",
-                 kind);
-        way_out(input, kind, out);
+        refuse("DRILL_MISSING", kind,
+               MESSAGE(!is_foreign                        ? SAY_DRILL_MISSING
+                       : strcmp(kind, STANDBY_DRILL) == 0 ? SAY_DRILL_OF_OTHER_SITE
+                                                          : SAY_DRILL_OF_OTHER_CLUSTER,
+                       kind),
+               out);
         return;
     }
     age_ms = stamp_age(input->txn, newest.record.time_ms, input->now_ms);
-    duration_format(age_ms, age);
-    duration_format(settings->max_age_ms, limit);
     if (age_ms > settings->max_age_ms) {
-        gate_refuse(out, GATE_FAIL, "DRILL_TOO_OLD");
-        snprintf(out->text, sizeof out->text, "the last drill of kind %s is %s old, over %s", kind,
-                 age, limit);
+        refuse("DRILL_TOO_OLD", kind,
+               MESSAGE(SAY_DRILL_TOO_OLD, kind, age_ms, settings->max_age_ms), out);
     } else if (!newest.record.is_passed) {
-        gate_refuse(out, GATE_FAIL, "DRILL_FAILED");
-        snprintf(out->text, sizeof out->text,
-                 "the last drill of kind %s (%.*s, %s ago) was not passed", kind,
-                 BYTES_ARG(newest.record.id), age);
+        refuse("DRILL_FAILED", kind, MESSAGE(SAY_DRILL_FAILED, kind, newest.record.id, age_ms),
+               out);
     } else if (!replays_below(input->txn, LEVEL_8) && !drill_is_proven(&newest.record)) {
-        gate_refuse(out, GATE_FAIL, "DRILL_UNPROVEN");
-        snprintf(out->text, sizeof out->text,
-                 "the last drill of kind %s (%.*s) does not prove that its fault happened: an "
-                 "older program ran it",
-                 kind, BYTES_ARG(newest.record.id));
+        refuse("DRILL_UNPROVEN", kind, MESSAGE(SAY_DRILL_UNPROVEN, kind, newest.record.id), out);
     } else if (settings->max_write_gap_ms > 0 &&
                newest.fact.write_gap_ms > settings->max_write_gap_ms) {
-        gate_refuse(out, GATE_FAIL, "DRILL_TOO_SLOW");
-        snprintf(out->text, sizeof out->text,
-                 "in the last drill of kind %s there was no write for %" PRIu64 " ms, over %" PRIu64
-                 " ms",
-                 kind, newest.fact.write_gap_ms, settings->max_write_gap_ms);
-    } else {
-        return;
+        refuse(
+            "DRILL_TOO_SLOW", kind,
+            MESSAGE(SAY_DRILL_TOO_SLOW, kind, newest.fact.write_gap_ms, settings->max_write_gap_ms),
+            out);
     }
-    way_out(input, kind, out);
-}
-
-static void name_kinds(const json_t *kinds, const char *limit, struct gate_outcome *out)
-{
-    char names[DRILL_KINDS_MAX * (DRILL_KIND_MAX + 2)] = "";
-    size_t n = json_array_size(kinds);
-
-    for (size_t i = 0; i < n; i++) {
-        size_t used = strlen(names);
-
-        snprintf(names + used, sizeof names - used, "%s%s",
-                 i == 0      ? ""
-                 : i + 1 < n ? ", "
-                             : " and ",
-                 json_string_value(json_array_get(kinds, i)));
-    }
-    snprintf(out->text, sizeof out->text, "this cluster passed the drill%s %s within the last %s",
-             n == 1 ? "" : "s", names, limit);
 }
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct drill_settings *settings = input->gate->settings;
-    const json_t *kind;
-    char limit[DURATION_TEXT_MAX];
-    size_t i;
+    const size_t n = json_array_size(settings->kinds);
+    char names[DRILL_KINDS_MAX * (DRILL_KIND_MAX + 2)] = "";
+    const char *last = NULL;
 
-    json_array_foreach(settings->kinds, i, kind)
-    {
-        decide_kind(input, json_string_value(kind), out);
+    for (size_t i = 0; i < n; i++) {
+        const char *kind = json_string_value(json_array_get(settings->kinds, i));
+
+        decide_kind(input, kind, out);
         if (out->result != GATE_PASS) {
             return;
         }
+        if (i > 0 && i + 1 == n) {
+            last = kind;
+        } else {
+            gate_list_add(names, sizeof names, bytes_of_string(kind));
+        }
     }
-    duration_format(settings->max_age_ms, limit);
-    if (!replays_below(input->txn, LEVEL_8)) {
-        name_kinds(settings->kinds, limit, out);
-        return;
-    }
-    snprintf(out->text, sizeof out->text, "%zu %s passed within the last %s",
-             json_array_size(settings->kinds),
-             gate_words(input->txn, input->promotion, json_array_size(settings->kinds),
-                        "kind of drill was", "kinds of drill were"),
-             limit);
+    gate_say(out, MESSAGE(SAY_DRILLED, n, names, last, settings->max_age_ms));
 }
 
 static const char *const members[] = {"kinds", "maxAge", "maxWriteGap", NULL};

@@ -12,6 +12,7 @@
 #include "base/text/letters.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
+#include "promotion/evidence/report.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/answers.h"
 #include "promotion/gates/cause.h"
@@ -30,10 +31,10 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/signed_results.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -124,36 +125,20 @@ struct evidence_walk {
 
 bool evidence_is_unknown(struct evidence_case *one, const struct findings *findings)
 {
-    char text[DIGEST_TEXT_MAX];
-
     if (findings->is_too_much) {
-        evidence_fail(one, "EVIDENCE_TOO_MUCH", "delete attachments that are not needed",
-                      "more is attached than can be looked at: over %d pieces, over %d signatures "
-                      "in one, or very long reports",
-                      FINDINGS_MAX, EVIDENCE_SIGNATURES_MAX);
+        evidence_fail(one, "EVIDENCE_TOO_MUCH",
+                      MESSAGE(SAY_TOO_MUCH_EVIDENCE, FINDINGS_MAX, EVIDENCE_SIGNATURES_MAX),
+                      MESSAGE(FIX_TOO_MUCH_EVIDENCE));
         return true;
     }
     if (findings->n_unverified > 0) {
-        digest_format(&findings->unverified[0], text);
-        gate_refuse(one->out, GATE_PENDING, "EVIDENCE_UNVERIFIED");
-        snprintf(one->out->text, sizeof one->out->text,
-                 "%s: %zu pieces of evidence are still to be verified: %.19s", one->name,
-                 findings->n_unverified, text);
-        snprintf(one->out->next, sizeof one->out->next,
-                 "wait: the leader does that by itself within seconds, if it can read them");
+        evidence_fail(one, "EVIDENCE_UNVERIFIED",
+                      MESSAGE(SAY_UNVERIFIED, findings->n_unverified, &findings->unverified[0]),
+                      MESSAGE(FIX_UNVERIFIED));
+        one->out->result = GATE_PENDING;
         return true;
     }
     return false;
-}
-
-static void name_case(struct evidence_case *one, struct bytes repository, const char *platform)
-{
-    char text[DIGEST_TEXT_MAX];
-
-    digest_format(one->subject, text);
-    snprintf(one->name, sizeof one->name, "%.*s %.19s%s%s%s",
-             BYTES_ARG(gate_quote(one->out, repository, 80)), text, platform[0] != '\0' ? " (" : "",
-             platform, platform[0] != '\0' ? ")" : "");
 }
 
 static bool is_asked(const struct evidence_walk *walk, const struct image_manifest *manifest)
@@ -207,7 +192,6 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     one.item = walk->item;
     one.is_index = manifest->is_index;
     one.platform = manifest->platform;
-    name_case(&one, walk->item->source, manifest->platform);
     findings_load(walk->input->txn, walk->item->source, manifest->digest, manifest->index,
                   &walk->input->stage->trust, walk->input->now_ms, &one.findings);
     findings_await_others(walk->input->txn, manifest->digest, &walk->input->stage->trust,
@@ -246,17 +230,27 @@ void evidence_decide(const struct gate_input *input, const struct evidence_rule 
 
         if (!image_walk(input->txn, item->source, &item->root, visit_manifest, &walk) ||
             walk.n == 0) {
-            gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");
+            gate_fail_incomplete(out, item);
             gate_is_about(out, input->promotion, item);
-            snprintf(out->text, sizeof out->text, "the image of %.*s is not there as a whole",
-                     BYTES_ARG(item->source));
-            snprintf(out->next, sizeof out->next, "push it again");
             return;
         }
         if (walk.is_either) {
             answers_merge(&walk.answers, rule, out);
         }
     }
+}
+
+void evidence_decide_verdicts(const struct gate_input *input, const struct evidence_rule *rule,
+                              evidence_choice is_failure, evidence_check check,
+                              struct gate_outcome *out)
+{
+    struct evidence_rule at_level = *rule;
+
+    if (catalog_level(input->txn) >= LEVEL_12) {
+        at_level.is_failure = is_failure;
+        at_level.is_veto = true;
+    }
+    evidence_decide(input, &at_level, check, out);
 }
 
 /* --- for the kinds ---------------------------------------------------------------------------- */
@@ -304,6 +298,12 @@ static uint64_t said_time(const struct evidence_case *one, const struct evidence
                : evidence_pushed_time(one, fact);
 }
 
+bool evidence_is_undated(const struct evidence_case *one, const json_t *details)
+{
+    return bytes_equal_string(json_member_bytes(details, "time"), REPORT_TIME_UNREADABLE) &&
+           catalog_level(one->input->txn) >= LEVEL_12;
+}
+
 bool evidence_is_recent(const struct evidence_case *one, const struct evidence_fact *fact,
                         uint64_t max_age_ms)
 {
@@ -314,9 +314,21 @@ bool evidence_is_recent(const struct evidence_case *one, const struct evidence_f
         return true;
     }
     details = fact_summary(one, fact);
-    is_recent = one->input->now_ms <= said_time(one, fact, details) + max_age_ms;
+    is_recent = !evidence_is_undated(one, details) &&
+                one->input->now_ms <= said_time(one, fact, details) + max_age_ms;
     json_decref(details);
     return is_recent;
+}
+
+static bool is_failure(const struct evidence_case *one, const struct evidence_fact *fact)
+{
+    return one->rule->is_failure != NULL && one->rule->is_failure(one, fact);
+}
+
+static bool is_in_time(const struct evidence_case *one, const struct evidence_fact *fact)
+{
+    return one->takes_any_age || evidence_is_recent(one, fact, one->rule->max_age_ms) ||
+           is_failure(one, fact);
 }
 
 static bool is_kept(const struct evidence_case *one, evidence_choice is_wanted,
@@ -327,8 +339,7 @@ static bool is_kept(const struct evidence_case *one, evidence_choice is_wanted,
                                      .signers = rule->is_any_signer ? NULL : rule->signers};
 
     return (fact->signer_kind != SIGNER_NONE || rule->takes_unsigned) &&
-           evidence_fact_matches(fact, &filter) && is_wanted(one, fact) &&
-           evidence_is_recent(one, fact, rule->max_age_ms);
+           evidence_fact_matches(fact, &filter) && is_wanted(one, fact) && is_in_time(one, fact);
 }
 
 static size_t keep(const struct evidence_case *one, evidence_choice is_wanted,
@@ -344,7 +355,8 @@ static size_t keep(const struct evidence_case *one, evidence_choice is_wanted,
     return n_kept;
 }
 
-void evidence_ignore(struct evidence_case *one, const struct evidence_fact *fact, const char *why)
+void evidence_ignore(struct evidence_case *one, const struct evidence_fact *fact,
+                     enum message_code why)
 {
     cause_note(one,
                fact->signer_kind == SIGNER_NONE && !one->rule->takes_unsigned ? CAUSE_UNSIGNED
@@ -364,7 +376,7 @@ static void note_unsigned(struct evidence_case *one, evidence_choice is_wanted)
 
     for (i = 0; i < findings->n_facts && !one->rule->takes_unsigned; i++) {
         if (findings->facts[i].signer_kind == SIGNER_NONE && is_wanted(one, &findings->facts[i])) {
-            evidence_ignore(one, &findings->facts[i], "nobody signed it");
+            evidence_ignore(one, &findings->facts[i], SAY_UNSIGNED);
         }
     }
 }
@@ -388,10 +400,14 @@ void evidence_keep(struct evidence_case *one, evidence_choice is_wanted)
 struct dated {
     struct digest source;
     uint64_t said_ms, pushed_ms;
+    bool is_undated; /* It was made at some time up to said_ms. */
 };
 
 static bool is_older(const struct dated *a, const struct dated *b)
 {
+    if (b->is_undated && !a->is_undated) {
+        return false;
+    }
     return a->said_ms != b->said_ms ? a->said_ms < b->said_ms : a->pushed_ms < b->pushed_ms;
 }
 
@@ -412,6 +428,7 @@ static struct dated *date(const struct evidence_case *one, evidence_source_of so
 
         source_of(one, &facts[i], details, &dated[i].source);
         dated[i].said_ms = said_time(one, &facts[i], details);
+        dated[i].is_undated = evidence_is_undated(one, details);
         dated[i].pushed_ms = evidence_pushed_time(one, &facts[i]);
         json_decref(details);
     }
@@ -555,7 +572,7 @@ static void add_former_results(const struct withdrawn_search *search)
         }
         if (former_result_is_verified(one, &result.fact, &finding)) {
             add_withdrawn(search, finding.facts);
-        } else if (evidence_is_recent(one, &result.fact, one->rule->max_age_ms) &&
+        } else if (is_in_time(one, &result.fact) && !former_result_is_doubtful(one, &result) &&
                    (result.is_pass || !is_lifted(search, &result.fact)) &&
                    !append_withdrawn(&one->findings, &result.fact)) {
             return;
@@ -571,6 +588,8 @@ void evidence_keep_newest(struct evidence_case *one, evidence_choice is_wanted,
     struct evidence_finding finding;
     struct dated *dated;
 
+    /* A pass that is too old for the gate has still ended the failures before it. */
+    one->takes_any_age = one->rule->is_failure != NULL;
     evidence_keep(one, is_wanted);
     search.attached = dated = date(one, source_of, findings->facts, findings->n_facts);
     FINDING_FOR_EACH (finding, one->input->txn, one->subject, &one->input->stage->trust,
@@ -586,6 +605,10 @@ void evidence_keep_newest(struct evidence_case *one, evidence_choice is_wanted,
     dated = date(one, source_of, findings->withdrawn, findings->n_withdrawn);
     findings->n_withdrawn = keep_undone(findings->withdrawn, findings->n_withdrawn, dated);
     free(dated);
+    if (one->takes_any_age) {
+        one->takes_any_age = false;
+        findings->n_facts = keep(one, is_wanted, findings->facts, findings->n_facts);
+    }
 }
 
 bool evidence_none_withdrawn(struct evidence_case *one, evidence_judge judge)
@@ -599,40 +622,25 @@ bool evidence_none_withdrawn(struct evidence_case *one, evidence_judge judge)
     if (one->out->result == GATE_PASS) {
         return !evidence_is_unknown(one, findings);
     }
-    snprintf(one->out->next, sizeof one->out->next, "%s",
-             i == 0 || findings->withdrawn[i - 1].trust_revision ==
-                           finding_trust_number(&one->input->stage->trust)
-                 ? "attach something newer: that this was deleted does not take it back"
-                 : "attach a newer result: a change of the keys does not take this one back");
+    gate_advise(one->out, MESSAGE(i == 0 || findings->withdrawn[i - 1].trust_revision ==
+                                                finding_trust_number(&one->input->stage->trust)
+                                      ? FIX_ATTACH_NEWER
+                                      : FIX_ATTACH_NEWER_RESULT));
     return false;
 }
 
-/* dated: of the kept facts; it is shortened with them. */
-static void revoke_with(struct evidence_case *one, const struct dated *failure, struct dated *dated)
-{
-    struct findings *findings = &one->findings;
-    size_t n_kept = 0;
-
-    for (size_t i = 0; i < findings->n_facts; i++) {
-        if (is_older(failure, &dated[i]) ||
-            (failure->source.algorithm != 0 && !digest_equal(&failure->source, &dated[i].source))) {
-            dated[n_kept] = dated[i];
-            findings->facts[n_kept++] = findings->facts[i];
-        }
-    }
-    findings->n_facts = n_kept;
-}
-
-bool evidence_drop_revoked(struct evidence_case *one, evidence_source_of source_of)
+/* The failures (evidence_fact_is_failure()) by the rule's signers, whether they are still attached
+ * or not. Returns their number. The caller frees *out, whose facts borrow from the transaction. */
+static size_t list_failures(const struct evidence_case *one, struct evidence_fact **out)
 {
     struct evidence_filter filter = {.signers = one->rule->is_any_signer ? NULL
                                                                          : one->rule->signers};
-    size_t n_before = one->findings.n_facts;
-    struct dated *dated = date(one, source_of, one->findings.facts, n_before);
     struct evidence_fact fact;
     struct evidence_finding finding;
     struct unpacker in;
+    size_t n_failures = 0;
 
+    *out = NULL;
     FINDING_FOR_EACH (finding, one->input->txn, one->subject, &one->input->stage->trust,
                       one->input->now_ms) {
         if (!finding_counts(one->input->txn, &one->findings, one->subject, &finding)) {
@@ -643,15 +651,77 @@ bool evidence_drop_revoked(struct evidence_case *one, evidence_source_of source_
             evidence_fact_unpack(&in, &fact);
             CHECK(unpack_status(&in) == OK);
             if (evidence_fact_is_failure(&fact) && evidence_fact_matches(&fact, &filter)) {
-                struct dated *failure = date(one, source_of, &fact, 1);
-
-                revoke_with(one, failure, dated);
-                free(failure);
+                *out = memory_resize_array(*out, n_failures + 1, sizeof **out);
+                (*out)[n_failures++] = fact;
             }
         }
     }
+    return n_failures;
+}
+
+static bool is_about_source(const struct dated *failure, const struct dated *other)
+{
+    return failure->source.algorithm == 0 || digest_equal(&failure->source, &other->source);
+}
+
+bool evidence_drop_revoked(struct evidence_case *one, evidence_source_of source_of)
+{
+    struct findings *findings = &one->findings;
+    struct evidence_fact *failures;
+    size_t n_failures = list_failures(one, &failures), n_before = findings->n_facts;
+    struct dated *dated = date(one, source_of, findings->facts, n_before);
+    struct dated *failed = date(one, source_of, failures, n_failures);
+
+    findings->n_facts = 0;
+    for (size_t i = 0; i < n_before; i++) {
+        bool is_revoked = false;
+
+        for (size_t k = 0; k < n_failures && !is_revoked; k++) {
+            is_revoked = is_about_source(&failed[k], &dated[i]) && !is_older(&failed[k], &dated[i]);
+        }
+        if (!is_revoked) {
+            findings->facts[findings->n_facts++] = findings->facts[i];
+        }
+    }
+    free(failed);
     free(dated);
-    return one->findings.n_facts < n_before;
+    free(failures);
+    return findings->n_facts < n_before;
+}
+
+static bool is_ended(const struct evidence_case *one, const struct evidence_fact *failure,
+                     evidence_choice is_wanted, evidence_source_of source_of)
+{
+    struct evidence_case of_any_age = *one;
+    struct dated *failed = date(one, source_of, failure, 1);
+    bool is_over = false;
+
+    of_any_age.takes_any_age = true;
+    for (size_t i = 0; i < one->findings.n_facts && !is_over; i++) {
+        if (is_kept(&of_any_age, is_wanted, &one->findings.facts[i])) {
+            struct dated *dated = date(one, source_of, &one->findings.facts[i], 1);
+
+            is_over = is_about_source(failed, dated) && is_older(failed, dated);
+            free(dated);
+        }
+    }
+    free(failed);
+    return is_over;
+}
+
+bool evidence_has_failure(const struct evidence_case *one, evidence_choice is_wanted,
+                          evidence_source_of source_of)
+{
+    struct evidence_fact *failures;
+    size_t n = list_failures(one, &failures);
+    bool has_one = false;
+
+    for (size_t i = 0; i < n && !has_one; i++) {
+        has_one = is_wanted(one, &failures[i]) &&
+                  !is_ended(one, &failures[i], is_wanted, source_of);
+    }
+    free(failures);
+    return has_one;
 }
 
 void evidence_signer_of(const struct evidence_case *one, const struct evidence_fact *fact,
@@ -673,6 +743,9 @@ size_t evidence_signers(const struct evidence_case *one)
 {
     struct evidence_filter any = {.subject = one->subject};
 
+    if (catalog_level(one->input->txn) >= LEVEL_12) {
+        return evidence_count_distinct(one->findings.facts, one->findings.n_facts, &any);
+    }
     return (goes_by_names(one) ? evidence_count_names : evidence_count_signers)(
         one->findings.facts, one->findings.n_facts, &any);
 }
@@ -684,31 +757,32 @@ void evidence_cite(struct evidence_case *one)
     }
 }
 
-void evidence_fail(struct evidence_case *one, const char *code, const char *next,
-                   const char *format, ...)
+void evidence_fail(struct evidence_case *one, const char *code, struct message finding,
+                   struct message next)
 {
-    struct gate_outcome *out = one->out;
-    va_list arguments;
-    int used;
-
-    gate_refuse(out, GATE_FAIL, code);
-    used = snprintf(out->text, sizeof out->text, "%s: ", one->name);
-    out->finding_at = (size_t)used;
-    va_start(arguments, format);
-    vsnprintf(out->text + used, sizeof out->text - (size_t)used, format, arguments);
-    va_end(arguments);
-    snprintf(out->next, sizeof out->next, "%s", next);
+    gate_fail(one->out, code, MESSAGE(SAY_FINDING, EVIDENCE_NAME(one), finding), next);
 }
 
 /* "ci-2026, release": the signers whose signatures would count. */
-static void describe_signers(const struct evidence_rule *rule, char *text, size_t size)
+static void list_signers(const struct evidence_rule *rule, char *list, size_t size)
 {
-    size_t used = 0, i;
+    for (size_t i = 0; rule->signers[i] != NULL; i++) {
+        gate_list_add(list, size, bytes_slice(bytes_of_string(rule->signers[i]), 0, 64));
+    }
+    letters_mark_cut(list, size);
+}
 
-    snprintf(text, size, "a key of the pipeline");
-    for (i = 0; rule->signers[i] != NULL && used < size; i++) {
-        used += (size_t)snprintf(text + used, size - used, "%s%.64s", i > 0 ? ", " : "",
-                                 rule->signers[i]);
+/* Says why an attachment that comes close does not count. */
+static void add_cause(struct evidence_case *one)
+{
+    if (one->cause.rank != CAUSE_NONE) {
+        cause_describe(one);
+    } else if (one->ignored.algorithm != 0) {
+        gate_say_more(one->out, MESSAGE(SAY_IGNORED, &one->ignored, MESSAGE(one->ignored_why)));
+    } else if (one->findings.n_refusals > 0) {
+        const struct finding_refusal *refusal = &one->findings.refusals[0];
+
+        gate_say_more(one->out, MESSAGE(SAY_REFUSED, &refusal->evidence, refusal->text));
     }
 }
 
@@ -721,49 +795,33 @@ void evidence_excuse_missing(struct evidence_case *one)
     }
 }
 
-void evidence_lacks(struct evidence_case *one, const char *what, const char *code)
+void evidence_lacks(struct evidence_case *one, struct message what, const char *code)
 {
-    const struct findings *findings = &one->findings;
     const struct evidence_rule *rule = one->rule;
-    size_t n = evidence_signers(one);
-    char signers[400], next[GATE_NEXT_SIZE], digest[DIGEST_TEXT_MAX];
-    char refused[sizeof(struct reason) + 64] = "";
-    size_t next_size = gate_room(one->out, 200, sizeof next);
+    const size_t n = evidence_signers(one);
+    const bool is_named = rule->signers[0] != NULL;
+    char list[400] = "";
+    struct message signers;
 
-    describe_signers(rule, signers, gate_room(one->out, 96, sizeof signers));
-    letters_mark_cut(signers, sizeof signers);
+    list_signers(rule, list, sizeof list);
+    signers = is_named ? MESSAGE(SAY_QUOTE, list) : MESSAGE(SAY_ANY_KEY);
     one->is_lacking = true;
     one->is_bare = n == 0;
     one->is_cause_named = true;
-    if (one->cause.rank != CAUSE_NONE) {
-        cause_describe(one, refused, sizeof refused);
-    } else if (one->ignored.algorithm != 0) {
-        digest_format(&one->ignored, digest);
-        snprintf(refused, sizeof refused, "; the one in %.19s does not count: %s", digest,
-                 one->ignored_why);
-    } else if (findings->n_refusals > 0) {
-        const struct finding_refusal *refusal = &findings->refusals[0];
-
-        digest_format(&refusal->evidence, digest);
-        snprintf(refused, sizeof refused, "; %.19s does not count: %.*s", digest,
-                 BYTES_ARG(gate_quote(one->out, refusal->text, 140)));
-    }
-    snprintf(next, next_size, "attach %s that is signed by %s; the promotion then goes on", what,
-             signers);
-    if (n > 0) {
-        evidence_fail(one, code, next, "%zu of %u signers that are wanted%s", n,
-                      (unsigned)rule->min, refused);
-        return;
-    }
-    if (rule->takes_unsigned && gate_has_new_texts(one->input->txn, one->input->promotion)) {
-        snprintf(next, next_size, "attach %s; the promotion then goes on", what);
-        evidence_fail(one, code, next, "%s is missing%s", what, refused);
+    if (n == 0 && rule->takes_unsigned) {
+        evidence_fail(one, code, MESSAGE(SAY_EVIDENCE_MISSING, what, signers),
+                      MESSAGE(FIX_THEN_CONTINUES, MESSAGE(FIX_ATTACH, what, signers)));
     } else {
-        evidence_fail(one, code, next,
-                      gate_has_new_texts(one->input->txn, one->input->promotion)
-                          ? "%s by %s is missing%s"
-                          : "there is not %s by %s%s",
-                      what, signers, refused);
+        evidence_fail(
+            one, code,
+            n > 0 ? MESSAGE(SAY_TOO_FEW_SIGNERS, n, rule->min)
+                  : MESSAGE(is_named ? SAY_SIGNED_EVIDENCE_MISSING : SAY_KEYED_EVIDENCE_MISSING,
+                            what, list),
+            MESSAGE(FIX_THEN_CONTINUES,
+                    MESSAGE(is_named ? FIX_ATTACH_SIGNED : FIX_ATTACH_KEYED, what, list)));
     }
-    evidence_excuse_missing(one);
+    add_cause(one);
+    if (n == 0) {
+        evidence_excuse_missing(one);
+    }
 }

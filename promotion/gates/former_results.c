@@ -17,6 +17,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/signed_results.h"
 #include "store/catalog/content/rules.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
@@ -44,6 +45,13 @@ bool former_result_counts(const struct evidence_case *one, const struct signed_r
     return bytes_equal(result->pipeline, pipeline_of(one)) ||
            (policy_find(txn, result->pipeline, &record) != OK &&
             findings_count_evidence(txn, &one->findings, one->subject, &result->fact.evidence));
+}
+
+bool former_result_is_doubtful(const struct evidence_case *one, const struct signed_result *result)
+{
+    return result->is_pass && result->fact.signer_kind == SIGNER_CERTIFICATE &&
+           result->fact.verifier_revision < EVIDENCE_LEVEL_12_VERIFIER &&
+           catalog_level(one->input->txn) >= LEVEL_12;
 }
 
 bool former_result_is_verified(const struct evidence_case *one, const struct evidence_fact *fact,

@@ -14,6 +14,9 @@ struct signed_result;
 /* True if the case's pipeline verified the result, or took its evidence over from a pipeline that
  * has been deleted since. */
 bool former_result_counts(const struct evidence_case *one, const struct signed_result *result);
+/* True for a pass that only a verifier from below LEVEL_12 has accepted. It may be by a fork that
+ * signed as the identity, so from that level on it ends no failure. */
+bool former_result_is_doubtful(const struct evidence_case *one, const struct signed_result *result);
 /* True if a finding under the present keys has the same statement by the same key. The finding is
  * borrowed from the transaction. */
 bool former_result_is_verified(const struct evidence_case *one, const struct evidence_fact *fact,

@@ -3,62 +3,46 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "base/text/letters.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/release_list.h"
+#include "promotion/wording/migrations/former_sentence.h"
 #include "store/catalog/level.h"
-#include "store/catalog/replay.h"
+
+#include <stdio.h>
 
 /* Helpers for the outcomes of gates. */
 
-static_assert(GATE_TEXT_SIZE <= PROMOTION_REFUSAL_MAX, "promotions store the texts of gates");
 static_assert(GATE_HOLD_SIZE == PROMOTION_ID_SIZE + 1, "holds have ids like promotions");
 
-constexpr int ABRIDGED_TEXT_MAX = 399;
-constexpr int ABRIDGED_NEXT_MAX = 299;
-
-bool gate_has_new_texts(struct catalog_txn *txn, const struct promotion *promotion)
+struct bytes gate_item_tag(const struct promotion_item *item)
 {
-    /* A promotion that is only planned has no time yet. */
-    return !replays_below(txn, GATE_TEXTS_LEVEL) &&
-           (promotion->created_ms == 0 ||
-            promotion->created_ms >= catalog_level_since(txn, GATE_TEXTS_LEVEL));
+    struct bytes best = BYTES_NONE;
+
+    /* A version or a commit ID says more than a channel, and 1.4.2 more than 1.4. */
+    for (size_t i = 0; i < item->n_tags; i++) {
+        struct bytes tag = item->tags[i].name;
+
+        if (best.size == 0 || bytes_starts_with(tag, best) ||
+            (tag_first_digit(best) == best.size && tag_first_digit(tag) < tag.size)) {
+            best = tag;
+        }
+    }
+    return best;
 }
 
-const char *gate_words(struct catalog_txn *txn, const struct promotion *promotion, size_t n,
-                       const char *one, const char *many)
+void gate_list_add(char *list, size_t size, struct bytes name)
 {
-    return n == 1 && gate_has_new_texts(txn, promotion) ? one : many;
+    size_t used = strlen(list);
+
+    snprintf(list + used, size - used, "%s" BYTES_FMT, used > 0 ? ", " : "", BYTES_ARG(name));
 }
 
-bool gate_abridges(struct catalog_txn *txn)
+void gate_prepare_to_store(struct catalog_txn *txn, const struct promotion *promotion,
+                           struct gate_outcome *outcome)
 {
-    return replays_below(txn, LEVEL_7);
-}
-
-int gate_width(const struct gate_outcome *out, int before)
-{
-    return out->is_abridged ? before : GATE_TEXT_SIZE;
-}
-
-struct bytes gate_quote(const struct gate_outcome *out, struct bytes text, int before)
-{
-    return bytes_slice(text, 0, (size_t)gate_width(out, before));
-}
-
-size_t gate_room(const struct gate_outcome *out, size_t before, size_t size)
-{
-    PRE(before <= size);
-    return out->is_abridged ? before : size;
-}
-
-void gate_finish(struct catalog_txn *txn, struct gate_outcome *out)
-{
-    if (gate_abridges(txn)) {
-        out->text[ABRIDGED_TEXT_MAX] = out->next[ABRIDGED_NEXT_MAX] = '\0';
-    } else {
-        letters_mark_cut(out->text, sizeof out->text);
-        letters_mark_cut(out->next, sizeof out->next);
+    if (catalog_level(txn) < LEVEL_12) {
+        former_sentences_write(txn, promotion->created_ms, outcome->text, outcome->next);
     }
 }
 
@@ -84,11 +68,45 @@ bool gate_result_passes(enum gate_result result)
     return result == GATE_PASS || result == GATE_WARN || result == GATE_OVERRIDDEN;
 }
 
+void gate_say(struct gate_outcome *out, struct message text)
+{
+    message_write(out->text, sizeof out->text, text);
+}
+
+void gate_say_more(struct gate_outcome *out, struct message text)
+{
+    message_append(out->text, sizeof out->text, text);
+}
+
+void gate_advise(struct gate_outcome *out, struct message next)
+{
+    message_write(out->next, sizeof out->next, next);
+}
+
 void gate_refuse(struct gate_outcome *out, enum gate_result result, const char *code)
 {
     PRE(!gate_result_passes(result) && code[0] != '\0');
     out->result = result;
     out->code = code;
+}
+
+void gate_fail(struct gate_outcome *out, const char *code, struct message text, struct message next)
+{
+    gate_refuse(out, GATE_FAIL, code);
+    gate_say(out, text);
+    gate_advise(out, next);
+}
+
+void gate_wait(struct gate_outcome *out, const char *code, struct message text, struct message next)
+{
+    gate_fail(out, code, text, next);
+    out->result = GATE_PENDING;
+}
+
+void gate_fail_incomplete(struct gate_outcome *out, const struct promotion_item *item)
+{
+    gate_fail(out, "IMAGE_INCOMPLETE", MESSAGE(SAY_IMAGE_INCOMPLETE, GATE_IMAGE(item)),
+              MESSAGE(FIX_PUSH_AGAIN));
 }
 
 void gate_is_about(struct gate_outcome *out, const struct promotion *promotion,

@@ -2,14 +2,19 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/name.h"
+#include "promotion/gates/failures.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/migrations/rollback_gates.h"
 #include "promotion/gates/scope.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/wording/sentence.h"
+#include "store/catalog/level.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,8 +86,7 @@ enum error gate_parse(const json_t *object, const char *within, const json_t *pi
         error = document_bool(object, place, "mandatory", &out->is_mandatory, why);
     }
     if (error == OK) {
-        struct gate_document document = {object, pipeline, json_object_get(pipeline, "groups"),
-                                         place, level};
+        struct gate_document document = {object, pipeline, place, level};
 
         error = kind->parse(&document, out, why);
         error = error != OK ? error : scope_parse(&document, out, why);
@@ -115,7 +119,24 @@ static bool gate_judges_withdrawals(const struct gate *gate)
     return gate->n_parts > 0 || gate->kind->judges_withdrawals;
 }
 
-bool gate_applies(const struct stage *stage, const struct gate *gate,
+static bool has_kind(const struct gate *gates, size_t n, const struct gate_kind *kind)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (gates[i].kind == kind || has_kind(gates[i].parts, gates[i].n_parts, kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A gate "any" counts as a whole. Its approvals are always enough, and its other parts can only
+ * spare a rollback the wait for them. */
+bool gate_has_approvals(const struct gate *gate)
+{
+    return has_kind(gate, 1, &gate_kind_approvals);
+}
+
+bool gate_applies(struct catalog_txn *txn, const struct stage *stage, const struct gate *gate,
                   const struct promotion *promotion)
 {
     bool is_sync = promotion_is(promotion, KIND_SYNC);
@@ -128,21 +149,15 @@ bool gate_applies(const struct stage *stage, const struct gate *gate,
     if (promotion->n_items == 0 && !gate_judges_withdrawals(gate)) {
         return false;
     }
-    if (gates == NULL) {
+    if (gates == NULL && is_sync) {
         return !gate->kind->is_about_newness;
+    }
+    if (gates == NULL) {
+        return promotion_has_rules_of(txn, promotion, LEVEL_12) ? gate_has_approvals(gate)
+                                                                : gate_judged_rollbacks(gate);
     }
     for (i = 0; i < json_array_size(gates); i++) {
         if (strcmp(gate->id, json_string_value(json_array_get(gates, i))) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_kind(const struct gate *gates, size_t n, const struct gate_kind *kind)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (gates[i].kind == kind || has_kind(gates[i].parts, gates[i].n_parts, kind)) {
             return true;
         }
     }
@@ -206,14 +221,12 @@ static bool sees_only_its_kinds(const struct gate *gate)
 
 static void pass_over(const struct gate *gate, struct gate_outcome *out)
 {
-    size_t used = (size_t)snprintf(out->text, sizeof out->text,
-                                   "nothing was checked: the gate applies only to");
+    char list[GATE_TEXT_SIZE] = "";
 
-    for (size_t i = 0; i < json_array_size(gate->applies_to) && used < sizeof out->text; i++) {
-        used += (size_t)snprintf(out->text + used, sizeof out->text - used, "%s %s",
-                                 i > 0 ? "," : "",
-                                 json_string_value(json_array_get(gate->applies_to, i)));
+    for (size_t i = 0; i < json_array_size(gate->applies_to); i++) {
+        gate_list_add(list, sizeof list, json_bytes(json_array_get(gate->applies_to, i)));
     }
+    gate_say(out, MESSAGE(SAY_NOT_APPLICABLE, list));
     out->code = GATE_NOT_APPLICABLE;
 }
 
@@ -234,7 +247,7 @@ static void decide_narrowed(const struct gate_input *input, struct gate_outcome 
 {
     struct gate_input narrowed = *input;
     struct promotion promotion;
-    size_t n_others, used;
+    size_t n_others;
 
     scope_narrow(input->txn, input->gate, input->promotion, &promotion);
     narrowed.promotion = &promotion;
@@ -243,32 +256,43 @@ static void decide_narrowed(const struct gate_input *input, struct gate_outcome 
         out->item_number = number_of_copy(input->promotion, &promotion.items[out->item_number - 1]);
     }
     n_others = input->promotion->n_items - promotion.n_items;
-    used = strlen(out->text);
     if (n_others > 0 && out->result == GATE_PASS) {
-        snprintf(out->text + used, sizeof out->text - used, "; %zu %s not checked", n_others,
-                 n_others == 1 ? "artifact of another kind was" : "artifacts of other kinds were");
+        gate_say_more(out, MESSAGE(SAY_OTHER_KINDS, n_others));
     }
     free(promotion.items);
+}
+
+/* "appliesTo" excuses no withdrawal. */
+static bool sees_withdrawal(const struct gate *gate, const struct promotion *promotion)
+{
+    return promotion->n_leaving > 0 && gate_judges_withdrawals(gate);
+}
+
+bool gate_is_in_scope(struct catalog_txn *txn, const struct gate *gate,
+                      const struct promotion *promotion)
+{
+    return sees_withdrawal(gate, promotion) || scope_has_any(txn, gate, promotion);
 }
 
 void gate_answer(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct gate *gate = input->gate;
-    /* "appliesTo" excuses no withdrawal. */
-    bool sees_all = input->promotion->n_leaving > 0 && gate_judges_withdrawals(gate);
 
     *out = (struct gate_outcome){.type = gate->kind->name,
                                  .result = GATE_PASS,
                                  .code = "",
-                                 .is_for_people = gate->kind->is_for_people,
-                                 .is_abridged = gate_abridges(input->txn)};
+                                 .is_for_people = gate->kind->is_for_people};
     snprintf(out->id, sizeof out->id, "%s", gate->id);
-    if (!sees_all && !scope_has_any(input->txn, gate, input->promotion)) {
+    if (!gate_is_in_scope(input->txn, gate, input->promotion)) {
         pass_over(gate, out);
-    } else if (!sees_all && sees_only_its_kinds(gate)) {
+    } else if (!sees_withdrawal(gate, input->promotion) && sees_only_its_kinds(gate)) {
         decide_narrowed(input, out);
     } else {
         gate->kind->decide(input, out);
+    }
+    /* The other inputs only serve to collect what the gate reads, which must happen once. */
+    if (catalog_level(input->txn) >= LEVEL_12 && input->asker == NULL && input->scans == NULL) {
+        failures_name_all(input, out);
     }
     /* Gates in the other modes are decided and shown, but stop nothing, except for a short wait
      * until findings are read (scan_judge.c). */
@@ -287,20 +311,13 @@ void gate_decide(struct catalog_txn *txn, const struct stage *stage, const struc
     gate_answer(&input, out);
 }
 
-void gate_list_steps(const struct gate_input *input, json_t *steps)
+static void add_step(void *steps, const struct gate_outcome *failure)
 {
-    struct gate_input narrowed = *input;
-    struct promotion promotion = {.items = NULL};
+    char text[SENTENCE_SIZE], next[SENTENCE_SIZE];
 
-    if (input->gate->kind->list_steps == NULL) {
-        return;
-    }
-    if (sees_only_its_kinds(input->gate)) {
-        scope_narrow(input->txn, input->gate, input->promotion, &promotion);
-        narrowed.promotion = &promotion;
-    }
-    input->gate->kind->list_steps(&narrowed, steps);
-    free(promotion.items);
+    sentence_write(bytes_of_string(failure->text), text, sizeof text);
+    sentence_write(bytes_of_string(failure->next), next, sizeof next);
+    json_array_append_new(steps, json_sprintf("%s; %s", text, next));
 }
 
 json_t *gate_steps(struct catalog_txn *txn, const struct stage *stage, const struct gate *gate,
@@ -309,6 +326,6 @@ json_t *gate_steps(struct catalog_txn *txn, const struct stage *stage, const str
     struct gate_input input = {txn, stage, gate, promotion, now_ms};
     json_t *steps = json_array();
 
-    gate_list_steps(&input, steps);
+    failures_visit(&input, &(struct failure_visitor){add_step, steps});
     return steps;
 }

@@ -36,14 +36,17 @@ void gate_decide(struct catalog_txn *txn, const struct stage *stage, const struc
  * next is complete. Only for display, never to be stored. json_decref() it. */
 json_t *gate_steps(struct catalog_txn *txn, const struct stage *stage, const struct gate *gate,
                    const struct promotion *promotion, uint64_t now_ms);
-/* Like gate_steps(), for a question: append them to steps. */
-void gate_list_steps(const struct gate_input *input, json_t *steps);
 
 /* True if the gate applies to this promotion. For a rollback, the gates in the stage's "rollback"
- * apply; for a sync of later attachments, those in its "sync". Without such a list, all apply but
- * those about newness. */
-bool gate_applies(const struct stage *stage, const struct gate *gate,
+ * apply; for a sync of later attachments, those in its "sync". Without such a list, a rollback has
+ * the gates with approvals, and a sync has all but those about newness. */
+bool gate_applies(struct catalog_txn *txn, const struct stage *stage, const struct gate *gate,
                   const struct promotion *promotion);
+/* False if the gate passes because the promotion has nothing of the kinds in its "appliesTo". */
+bool gate_is_in_scope(struct catalog_txn *txn, const struct gate *gate,
+                      const struct promotion *promotion);
+/* True if the gate, or one of its parts, asks for approvals. */
+bool gate_has_approvals(const struct gate *gate);
 /* True if the gate, or one of its parts, reads findings about evidence. */
 bool gate_is_about_evidence(const struct gate *gate);
 /* True if a gate of the stage, or one of its parts, checks vulnerabilities. */

@@ -11,8 +11,6 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/replay.h"
 
-#include <stdio.h>
-
 constexpr int IMAGES_MAX = 16; /* The images of an index that are searched. */
 
 /* Is signed evidence of the wanted kind attached to this other digest? */
@@ -56,16 +54,13 @@ static bool an_image_has_wanted(const struct evidence_case *one, const struct pr
 void evidence_hint(struct evidence_case *one, const struct image_manifest *manifest,
                    const struct promotion_item *item)
 {
-    size_t used = strlen(one->out->text);
-
     if (!one->is_bare || one->is_wanted == NULL || gate_result_passes(one->out->result) ||
         replays_below(one->input->txn, IMAGE_PARTS_LEVEL)) {
         return;
     }
     if (manifest->is_root ? manifest->is_index && an_image_has_wanted(one, item, manifest->record)
                           : has_wanted(one, item, &item->root)) {
-        snprintf(one->out->text + used, sizeof one->out->text - used, "; %s",
-                 manifest->is_root ? "what is attached to an image in it is not about the index"
-                                   : "what is attached to the index is not about each image");
+        gate_say_more(one->out,
+                      MESSAGE(manifest->is_root ? SAY_ATTACHED_TO_IMAGE : SAY_ATTACHED_TO_INDEX));
     }
 }

@@ -44,37 +44,28 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 
 struct origin_walk {
     const struct origin_settings *settings;
-    struct bytes repository;
+    const struct promotion_item *item;
     struct gate_outcome *out;
 };
 
 static void refuse(const struct origin_walk *walk, const struct image_manifest *manifest,
                    enum origin_part part, const char *is)
 {
-    struct gate_outcome *out = walk->out;
-    bool has_platform = manifest->platform[0] != '\0';
-
-    gate_refuse(out, GATE_FAIL, "ORIGIN_DENIED");
-    snprintf(out->text, sizeof out->text, "%.*s%s%s%s: %s of the job is %.*s, wanted: %.*s",
-             BYTES_ARG(walk->repository), has_platform ? " (" : "", manifest->platform,
-             has_platform ? ")" : "", origin_part_names[part], gate_width(out, 80),
-             is[0] != '\0' ? is : "not known", gate_width(out, 80), walk->settings->wanted[part]);
-    snprintf(out->next, sizeof out->next, "promote an image that such a job built and pushed");
+    gate_fail(walk->out, "ORIGIN_DENIED",
+              MESSAGE(is[0] != '\0' ? SAY_ORIGIN_DENIED : SAY_ORIGIN_UNKNOWN,
+                      MESSAGE(SAY_PLATFORM, GATE_IMAGE(walk->item), manifest->platform),
+                      origin_part_names[part], is, walk->settings->wanted[part]),
+              MESSAGE(FIX_ORIGIN_DENIED));
 }
 
 static void refuse_missing(const struct origin_walk *walk, const struct image_manifest *manifest)
 {
-    struct gate_outcome *out = walk->out;
     struct bytes pusher = manifest->record->pusher;
-    bool has_platform = manifest->platform[0] != '\0';
 
-    gate_refuse(out, GATE_FAIL, "ORIGIN_MISSING");
-    snprintf(out->text, sizeof out->text, "%.*s%s%s%s was first pushed by %.*s, not by a job",
-             BYTES_ARG(walk->repository), has_platform ? " (" : "", manifest->platform,
-             has_platform ? ")" : "", pusher.size > 0 ? (int)pusher.size : 11,
-             pusher.size > 0 ? (const char *)pusher.data : "the cluster");
-    snprintf(out->next, sizeof out->next,
-             "let a job build and push the image, with a login by its own token");
+    gate_fail(walk->out, "ORIGIN_MISSING",
+              MESSAGE(pusher.size > 0 ? SAY_PUSHED_BY_USER : SAY_PUSHED_BY_CLUSTER,
+                      MESSAGE(SAY_PLATFORM, GATE_IMAGE(walk->item), manifest->platform), pusher),
+              MESSAGE(FIX_ORIGIN_MISSING));
 }
 
 static void visit(void *data, const struct image_manifest *manifest)
@@ -85,8 +76,7 @@ static void visit(void *data, const struct image_manifest *manifest)
     if (walk->out->result != GATE_PASS) {
         return;
     }
-    if (manifest->record->origin.size == 0 ||
-        origin_read(manifest->record->origin, &origin) != OK) {
+    if (origin_read(manifest->record->origin, &origin) != OK || !origin_has_job(&origin)) {
         refuse_missing(walk, manifest);
         return;
     }
@@ -106,24 +96,22 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     for (size_t i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
         const struct promotion_item *item = &input->promotion->items[i];
-        struct origin_walk walk = {input->gate->settings, item->source, out};
+        struct origin_walk walk = {input->gate->settings, item, out};
         bool is_whole = image_walk(input->txn, item->source, &item->root, visit, &walk);
 
         if (!is_whole && out->result == GATE_PASS) {
-            gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");
-            snprintf(out->text, sizeof out->text, "the image of %.*s is not there as a whole",
-                     BYTES_ARG(item->source));
-            snprintf(out->next, sizeof out->next, "push it again");
+            gate_fail_incomplete(out, item);
         }
         gate_blame(out, input->promotion, i);
     }
     if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "jobs pushed all that is promoted, as wanted");
+        gate_say(out, MESSAGE(SAY_ORIGINS));
     }
 }
 
 const struct gate_kind gate_kind_origin = {.name = "origin",
                                            .level = LEVEL_4,
                                            .members = origin_part_names,
+                                           .judges_each_image = true,
                                            .parse = parse,
                                            .decide = decide};

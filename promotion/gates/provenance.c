@@ -23,7 +23,7 @@
  * of builderIds; built as one of buildTypes, from sourceUri and ref ('*' stands for any
  * characters). "vsa": a verification summary that says PASSED, by a key that may speak for its
  * verifier, with the required levels and resource, and that no later summary of that verifier
- * revokes.
+ * revokes. From LEVEL_12 on, the newest summary of every accepted verifier must say PASSED.
  *
  * The pipeline's keys say which builders and verifiers each key may speak for. This was checked
  * when the statement was verified: a statement by another key is a refusal, not a fact. */
@@ -36,6 +36,7 @@ struct wanted_text {
 };
 
 constexpr int TEXTS_MAX = 4;
+constexpr int VERIFIER_TEXT = 0; /* Its place among the texts of a gate "vsa". */
 
 struct provenance_settings {
     struct evidence_rule rule;
@@ -83,7 +84,7 @@ static enum error parse_vsa(const struct gate_document *document, struct gate *g
                             struct reason *why)
 {
     static const struct wanted_text texts[] = {
-        {"verifierIds", "verifier", "VERIFIER_DENIED", NULL},
+        [VERIFIER_TEXT] = {"verifierIds", "verifier", "VERIFIER_DENIED", NULL},
         {"resourceUri", "resourceUri", "RESOURCE_DENIED", NULL}};
     struct provenance_settings *settings = gate->settings = memory_zero(sizeof *settings);
     enum error error = evidence_rule_parse(document, "signers", &settings->rule, why);
@@ -175,44 +176,36 @@ static bool is_as_wanted(const struct evidence_case *one, const struct evidence_
     return is_good;
 }
 
-#define REMEDY "build it as the gate wants, or change the gate"
-
 /* BuildKit takes the source and the ref from the build context alone, just as they are written
  * there. is: the text in the statement; NULL: it has none. */
-static const char *remedy_for(const json_t *details, const struct wanted_text *text, const char *is)
+static enum message_code remedy_for(const json_t *details, const struct wanted_text *text,
+                                    const char *is)
 {
     const char *type = json_member_string(details, "buildType");
     bool is_ref = strcmp(text->key, "ref") == 0;
 
     if (type == NULL || strstr(type, "/buildkit") == NULL) {
-        return REMEDY;
+        return FIX_BUILD;
     }
     if ((is_ref || strcmp(text->key, "sourceUri") == 0) &&
         json_object_get(details, "sourceUri") == NULL) {
-        return "a build of a local directory has no source: give a Git URL as the context, as in "
-               "docker buildx build URL#refs/heads/main, and attest its provenance";
+        return FIX_BUILD_FROM_GIT;
     }
     if (is_ref && (is == NULL || strncmp(is, "refs/", 5) != 0)) {
-        return "the ref is the text after # in the Git context: write it as the gate does, as in "
-               "docker buildx build URL#refs/heads/main, and attest its provenance";
+        return FIX_BUILD_FROM_REF;
     }
-    return REMEDY;
+    return FIX_BUILD;
 }
 
 static void refuse_text(struct evidence_case *one, const json_t *details,
                         const struct wanted_text *text)
 {
     const char *is = json_member_string(details, text->key);
-    bool has_new_words = !replays_below(one->input->txn, LEVEL_8);
-    const char *remedy = has_new_words ? remedy_for(details, text, is) : REMEDY;
 
-    if (is == NULL && has_new_words) {
-        evidence_fail(one, text->code, remedy,
-                      "the statement names no %s, and the gate requires one", text->key);
-    } else {
-        evidence_fail(one, text->code, remedy, "%s is %.*s, which %s does not allow", text->key,
-                      gate_width(one->out, 160), is != NULL ? is : "not said", text->member);
-    }
+    evidence_fail(
+        one, text->code,
+        MESSAGE(is != NULL ? SAY_FIELD_DENIED : SAY_FIELD_MISSING, text->key, is, text->member),
+        MESSAGE(remedy_for(details, text, is)));
 }
 
 /* Why the first of the statements does not count. */
@@ -224,14 +217,13 @@ static void explain(struct evidence_case *one, const struct evidence_fact *fact)
     const char *level = missing_level(settings, details);
 
     if (details == NULL) {
-        evidence_fail(one, "STATEMENT_TOO_LARGE", "attach a statement with fewer parameters",
-                      "the statement says more than is kept of one");
+        evidence_fail(one, "STATEMENT_TOO_LARGE", MESSAGE(SAY_STATEMENT_TOO_LARGE),
+                      MESSAGE(FIX_STATEMENT_TOO_LARGE));
     } else if (text != NULL) {
         refuse_text(one, details, text);
     } else if (level != NULL) {
-        evidence_fail(one, "LEVEL_MISSING",
-                      "have it verified for that level, and attach the result",
-                      "the summary does not say %.*s", gate_width(one->out, 100), level);
+        evidence_fail(one, "LEVEL_MISSING", MESSAGE(SAY_LEVEL_MISSING, level),
+                      MESSAGE(FIX_LEVEL_MISSING));
     }
     json_decref(details);
 }
@@ -247,7 +239,7 @@ static void verifier_of(const struct evidence_case *, const struct evidence_fact
     }
 }
 
-static void check(struct evidence_case *one, evidence_choice is_of_type, const char *what,
+static void check(struct evidence_case *one, evidence_choice is_of_type, enum message_code what,
                   const char *code)
 {
     struct evidence_fact first = {};
@@ -262,26 +254,55 @@ static void check(struct evidence_case *one, evidence_choice is_of_type, const c
     evidence_keep(one, is_as_wanted);
     is_revoked = is_of_type == is_vsa && evidence_drop_revoked(one, verifier_of);
     if (evidence_signers(one) >= one->rule->min) {
-        snprintf(one->out->text, sizeof one->out->text, "%s has %s by %.*s", one->name, what,
-                 BYTES_ARG(one->findings.facts[0].signer));
+        gate_say(one->out, MESSAGE(SAY_HAS_STATEMENT, EVIDENCE_NAME(one), MESSAGE(what),
+                                   one->findings.facts[0].signer));
     } else if (is_revoked) {
-        evidence_fail(one, "VSA_REVOKED", "have it verified again, and attach the new summary",
-                      "a later summary of the same verifier does not say PASSED");
+        evidence_fail(one, "VSA_REVOKED", MESSAGE(SAY_SUMMARY_REVOKED),
+                      MESSAGE(FIX_SUMMARY_REVOKED));
     } else if (is_there && one->findings.n_facts == 0) {
         explain(one, &first);
+        one->is_unfit = one->rule->is_failure != NULL;
     } else {
-        evidence_lacks(one, what, code);
+        evidence_lacks(one, MESSAGE(what), code);
     }
 }
 
 static void check_provenance(struct evidence_case *one)
 {
-    check(one, is_provenance, "SLSA provenance", "PROVENANCE_MISSING");
+    check(one, is_provenance, SAY_PROVENANCE, "PROVENANCE_MISSING");
+}
+
+static bool is_failed_vsa(const struct evidence_case *, const struct evidence_fact *fact)
+{
+    return evidence_fact_is_failure(fact);
+}
+
+/* A failure whose verifier was too long to store may be by any. */
+static bool is_of_accepted_verifier(const struct evidence_case *one,
+                                    const struct evidence_fact *fact)
+{
+    const struct provenance_settings *settings = one->input->gate->settings;
+    json_t *details = is_vsa(one, fact) ? fact_details(one, fact) : NULL;
+    const char *verifier = json_member_string(details, "verifier");
+    bool is_accepted = verifier != NULL ? is_named(settings->texts[VERIFIER_TEXT].names, verifier)
+                                        : evidence_fact_is_failure(fact);
+
+    json_decref(details);
+    return is_accepted;
 }
 
 static void check_vsa(struct evidence_case *one)
 {
-    check(one, is_vsa, "a verification summary", "VSA_MISSING");
+    if (one->rule->is_failure != NULL &&
+        evidence_has_failure(one, is_of_accepted_verifier, verifier_of)) {
+        evidence_keep(one, is_vsa);
+        evidence_cite(one);
+        one->is_cause_named = true;
+        evidence_fail(one, "VSA_REVOKED", MESSAGE(SAY_SUMMARY_FAILED),
+                      MESSAGE(FIX_SUMMARY_REVOKED));
+        return;
+    }
+    check(one, is_vsa, SAY_A_SUMMARY, "VSA_MISSING");
 }
 
 static void decide_provenance(const struct gate_input *input, struct gate_outcome *out)
@@ -295,7 +316,7 @@ static void decide_vsa(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct provenance_settings *settings = input->gate->settings;
 
-    evidence_decide(input, &settings->rule, check_vsa, out);
+    evidence_decide_verdicts(input, &settings->rule, is_failed_vsa, check_vsa, out);
 }
 
 static const char *const provenance_members[] = {
@@ -306,10 +327,12 @@ static const char *const vsa_members[] = {"signers", "verifierIds",    "resource
 const struct gate_kind gate_kind_provenance = {.name = "provenance",
                                                .members = provenance_members,
                                                .is_about_evidence = true,
+                                               .judges_each_image = true,
                                                .parse = parse_provenance,
                                                .decide = decide_provenance};
 const struct gate_kind gate_kind_vsa = {.name = "vsa",
                                         .members = vsa_members,
                                         .is_about_evidence = true,
+                                        .judges_each_image = true,
                                         .parse = parse_vsa,
                                         .decide = decide_vsa};

@@ -1,13 +1,10 @@
 #include "promotion/gates/registry_scans.h"
 
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/text/duration.h"
 #include "promotion/evidence/evidence.h"
-#include "promotion/evidence/scan_gaps.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/fact_summary.h"
 #include "promotion/gates/gate_kind.h"
@@ -20,6 +17,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/record/promotion.h"
+#include "promotion/reports/scan_gaps.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
 #include "store/catalog/replay.h"
@@ -79,8 +77,8 @@ static bool is_current(const struct gate_input *input, const struct scanner_reco
 {
     const struct vulnerabilities_settings *settings = input->gate->settings;
     const struct kept_result *result = &scan->row.result;
-    uint64_t scan_ends_ms =
-        end_of(stamp_time(input->txn, result->time_ms), settings->scanned_within_ms);
+    uint64_t scan_ends_ms = end_of(stamp_time(input->txn, result->time_ms),
+                                   vulnerabilities_scan_age(input->txn, settings));
     uint64_t database_ends_ms = end_of(result->database_ms, scan->db_max_age_ms);
 
     scan->ends_ms = scan_ends_ms < database_ends_ms ? scan_ends_ms : database_ends_ms;
@@ -92,6 +90,9 @@ static bool is_current(const struct gate_input *input, const struct scanner_reco
     } else if (result->time_ms < scanner->lists_from_ms) {
         scan->need = NEED_LAYERS;
         scan->ends_ms = stamp_time(input->txn, scanner->lists_from_ms);
+    } else if (scan_awaits_upgrade(input->txn, &scan->row)) {
+        scan->need = NEED_REPORT;
+        scan->ends_ms = stamp_time(input->txn, catalog_level_since(input->txn, LEVEL_12));
     } else if (may_learn_gaps(input, result)) {
         scan->need = NEED_GAPS;
         scan->ends_ms = stamp_time(input->txn, catalog_level_since(input->txn, LEVEL_8));
@@ -184,11 +185,9 @@ static void judge_result(struct evidence_case *one, const struct registry_scan *
     struct evidence_fact fact = {.subject = *one->subject, .details = scan->row.result.details};
     json_t *details = fact_summary(one, &fact);
     const char *nothing = json_member_string(details, "nothing");
-    size_t used = strlen(one->name);
 
     if (details != NULL && !vulnerabilities_accepts(settings->scanners, details)) {
-        snprintf(tally->note, sizeof tally->note,
-                 "; the tool of %s is not among the gate's scanners", scan->scanner);
+        message_write(tally->note, sizeof tally->note, MESSAGE(SAY_TOOL_UNLISTED, scan->scanner));
     } else if (nothing != NULL) {
         snprintf(tally->nothing, sizeof tally->nothing, "%s", nothing);
         scan_evidence_add_result(one, &scan->row, details);
@@ -196,9 +195,9 @@ static void judge_result(struct evidence_case *one, const struct registry_scan *
     } else {
         note_gaps(one, scan->scanner, details, tally);
         scan_evidence_add_result(one, &scan->row, details);
-        snprintf(one->name + used, sizeof one->name - used, ", scanned by %s", scan->scanner);
+        one->scanner = scan->scanner;
         scan_judge_row(one, &scan->row, vex);
-        one->name[used] = '\0';
+        one->scanner = NULL;
         one->out->is_by_scanner = one->out->result == GATE_FAIL;
         tally->n_counted++;
     }
@@ -207,13 +206,9 @@ static void judge_result(struct evidence_case *one, const struct registry_scan *
 
 static void fail_given_up(struct evidence_case *one, const struct registry_scan *scan)
 {
-    char next[GATE_NEXT_SIZE], digest[DIGEST_TEXT_MAX];
-
-    digest_format(one->subject, digest);
-    snprintf(next, sizeof next, "remove the cause, then run: caisson scan run " BYTES_FMT "@%s",
-             BYTES_ARG(one->item->source), digest);
-    evidence_fail(one, "SCAN_FAILED", next, "%s could not scan it: %.*s", scan->scanner,
-                  BYTES_ARG(scan->row.failure.cause));
+    evidence_fail(one, "SCAN_FAILED",
+                  MESSAGE(SAY_SCAN_FAILED, scan->scanner, scan->row.failure.cause),
+                  MESSAGE(FIX_SCAN_FAILED, one->item->source, one->subject));
     one->out->is_by_scanner = true;
 }
 
@@ -229,14 +224,11 @@ void registry_scans_judge(struct evidence_case *one, struct vex *vex, struct reg
                            &scan);
         switch (scan.state) {
         case REGISTRY_NO_SCANNER:
-            evidence_fail(one, "SCAN_MISSING",
-                          "create it with `caisson scanner create`, or take it out of the "
-                          "pipeline's keys",
-                          "there is no scanner %s that has a tool", scan.scanner);
+            evidence_fail(one, "SCAN_MISSING", MESSAGE(SAY_NO_SCANNER, scan.scanner),
+                          MESSAGE(FIX_NO_SCANNER));
             break;
         case REGISTRY_NOT_COVERED:
-            snprintf(out->note, sizeof out->note, "; the scanner %s does not cover its repository",
-                     scan.scanner);
+            message_write(out->note, sizeof out->note, MESSAGE(SAY_NOT_COVERED, scan.scanner));
             break;
         case REGISTRY_NO_IMAGE:
             out->is_no_image = true;
@@ -296,32 +288,28 @@ static void describe_result(const struct evidence_case *one, const struct regist
                             char *text, size_t size)
 {
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
-    char limit[DURATION_TEXT_MAX], time[CLOCK_TEXT_MAX];
 
     if (!scan->row.has_result && has_lost_result(one, scan->scanner)) {
-        snprintf(text, size, "%s scanned it, but all copies of the stored result are lost",
-                 scan->scanner);
+        message_write(text, size, MESSAGE(SAY_RESULT_LOST, scan->scanner));
     } else if (!scan->row.has_result) {
-        snprintf(text, size, "%s has not scanned it yet", scan->scanner);
+        message_write(text, size, MESSAGE(SAY_NOT_SCANNED, scan->scanner));
     } else if (scan->need == NEED_RECENT_DATABASE) {
-        clock_format(scan->row.result.database_ms, time);
-        duration_format(scan->db_max_age_ms, limit);
-        snprintf(text, size, "%s scanned it with a database of %s, which is older than %s",
-                 scan->scanner, time, limit);
+        message_write(text, size,
+                      MESSAGE(SAY_RESULT_OF_OLD_DATABASE, scan->scanner,
+                              scan->row.result.database_ms, scan->db_max_age_ms));
     } else if (scan->need == NEED_NEWEST_DATABASE) {
-        clock_format(scan->row.result.database_ms, time);
-        snprintf(text, size, "%s scanned it with a database of %s, and has a newer one now",
-                 scan->scanner, time);
+        message_write(text, size,
+                      MESSAGE(SAY_NEWER_DATABASE, scan->scanner, scan->row.result.database_ms));
     } else if (scan->need == NEED_LAYERS) {
-        snprintf(text, size,
-                 "%s scanned it before its key, its database or its Java index was replaced",
-                 scan->scanner);
+        message_write(text, size, MESSAGE(SAY_SCANNER_REPLACED, scan->scanner));
+    } else if (scan->need == NEED_REPORT) {
+        message_write(text, size, MESSAGE(SAY_RESULT_OF_OLD_RELEASE, scan->scanner));
     } else if (scan->need == NEED_GAPS) {
-        snprintf(text, size, "the result of %s does not record what the scanner could not judge",
-                 scan->scanner);
+        message_write(text, size, MESSAGE(SAY_GAPS_UNKNOWN, scan->scanner));
     } else {
-        duration_format(settings->scanned_within_ms, limit);
-        snprintf(text, size, "%s scanned it longer ago than %s", scan->scanner, limit);
+        message_write(text, size,
+                      MESSAGE(SAY_RESULT_OLD, scan->scanner,
+                              vulnerabilities_scan_age(one->input->txn, settings)));
     }
 }
 
@@ -329,25 +317,21 @@ bool registry_scans_wait(struct evidence_case *one, const struct registry_tally 
 {
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
     const struct registry_scan *scan = &tally->awaited;
-    char state[512], deadline[DURATION_TEXT_MAX];
+    char state[512];
 
     if (tally->n_awaited == 0) {
         return false;
     }
     describe_result(one, scan, state, sizeof state);
     if (one->input->now_ms > waits_since(one->input, scan) + settings->deadline_ms) {
-        duration_format(settings->deadline_ms, deadline);
         evidence_fail(one, "SCAN_OVERDUE",
-                      "look at the workers and their database with `caisson scan list`; the "
-                      "promotion goes on when the result comes",
-                      "no result came within %s: %s", deadline, state);
+                      MESSAGE(SAY_SCAN_OVERDUE, settings->deadline_ms, message_quote(state)),
+                      MESSAGE(FIX_SCAN_OVERDUE));
         return true;
     }
-    evidence_fail(one, "SCAN_WAITING",
-                  scan->need == NEED_RECENT_DATABASE
-                      ? "wait: it is scanned again as soon as the scanner has a newer database"
-                      : "wait: it is scanned ahead of other images, and the promotion then goes on",
-                  "%s", state);
+    evidence_fail(
+        one, "SCAN_WAITING", MESSAGE(SAY_QUOTE, message_quote(state)),
+        MESSAGE(scan->need == NEED_RECENT_DATABASE ? FIX_WAIT_FOR_DATABASE : FIX_WAIT_FOR_SCAN));
     one->out->result = GATE_PENDING;
     return true;
 }
@@ -360,25 +344,16 @@ bool registry_scans_lack(struct evidence_case *one, const struct registry_tally 
 
     /* Not bare, so that onMissing has no say: it is for what no scanner looks at. */
     if (tally->nothing[0] != '\0') {
-        evidence_fail(one, "SCAN_EMPTY",
-                      "attach a signed report of a tool that knows what is in it, or override the "
-                      "gate",
-                      "%s, so its result says nothing", tally->nothing);
+        evidence_fail(one, "SCAN_EMPTY", MESSAGE(SAY_RESULT_EMPTY, tally->nothing),
+                      MESSAGE(FIX_RESULT_EMPTY));
         one->out->is_by_scanner = true;
     } else if (tally->n_counted + tally->n_awaited > 0) {
-        evidence_fail(one, "SCAN_MISSING",
-                      "attach a scan report by another of the gate's signers; the promotion then "
-                      "goes on",
-                      "%zu of %u signers that are wanted%s", n, (unsigned)one->rule->min,
-                      tally->note);
+        evidence_fail(one, "SCAN_MISSING", MESSAGE(SAY_TOO_FEW_SIGNERS, n, one->rule->min),
+                      MESSAGE(FIX_THEN_CONTINUES, MESSAGE(FIX_ATTACH_OTHER_REPORT)));
+        registry_scans_add_note(one, tally);
     } else if (tally->is_no_image && n == 0) {
         one->is_bare = true;
-        evidence_fail(
-            one, "SCAN_EMPTY",
-            !replays_below(one->input->txn, LEVEL_8)
-                ? "add applies_to: [image] to the gate, so that it leaves out charts and other data"
-                : "let onMissing pass charts and other data",
-            "it is no image that runs, so no scanner looks at it");
+        evidence_fail(one, "SCAN_EMPTY", MESSAGE(SAY_NOT_RUNNABLE), MESSAGE(FIX_NOT_RUNNABLE));
         evidence_excuse_missing(one);
     } else {
         return false;
@@ -389,7 +364,5 @@ bool registry_scans_lack(struct evidence_case *one, const struct registry_tally 
 
 void registry_scans_add_note(struct evidence_case *one, const struct registry_tally *tally)
 {
-    size_t used = strlen(one->out->text);
-
-    snprintf(one->out->text + used, sizeof one->out->text - used, "%s", tally->note);
+    message_append_written(one->out->text, sizeof one->out->text, tally->note);
 }

@@ -38,6 +38,7 @@ enum registry_need {
     NEED_NEWEST_DATABASE, /* The workers have loaded a newer one. */
     NEED_LAYERS,          /* The scanner's key, database or Java index was replaced since. */
     NEED_GAPS,            /* It is from before the request, and does not say what it left out. */
+    NEED_REPORT,          /* It was stored below LEVEL_12, without package URLs. */
 };
 
 /* Where one scanner stands with one image. Borrowed from the transaction. */
@@ -64,7 +65,7 @@ struct registry_tally {
     struct refused_gaps refused;  /* The refused gaps in the first incomplete result. */
     const char *incomplete;       /* The name of its scanner. */
     bool is_no_image;
-    char note[256]; /* Why another scanner does not count. */
+    char note[256]; /* A message: why another scanner does not count. */
 };
 
 /* Judge the current results. Fails the case for one that is over the limits, for a scan that was

@@ -4,7 +4,6 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
-#include "base/text/duration.h"
 #include "base/text/field_name.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
@@ -164,17 +163,11 @@ static void refuse_unproven(const struct gate_input *input, const struct copies_
                             struct gate_outcome *out)
 {
     const struct replicated_settings *settings = input->gate->settings;
-    char digest[DIGEST_TEXT_MAX], limit[DURATION_TEXT_MAX];
 
-    digest_format(count->first, digest);
-    duration_format(settings->within_ms, limit);
-    gate_refuse(out, GATE_PENDING, "REPLICAS_UNPROVEN");
-    snprintf(out->text, sizeof out->text,
-             "%zu of %zu digests were not proven on %u nodes within the last %s: %.19s",
-             count->unproven, count->digests, (unsigned)settings->nodes, limit, digest);
-    digest_format(&count->item->root, digest);
-    snprintf(out->next, sizeof out->next, "caisson verify-copies --copies %u %.*s@%s",
-             (unsigned)settings->nodes, BYTES_ARG(count->item->source), digest);
+    gate_wait(out, "REPLICAS_UNPROVEN",
+              MESSAGE(SAY_UNPROVEN, count->unproven, count->digests, settings->nodes,
+                      settings->within_ms, count->first),
+              MESSAGE(FIX_UNPROVEN, settings->nodes, count->item->source, &count->item->root));
 }
 
 /* --- with sites ------------------------------------------------------------------------------- */
@@ -190,14 +183,9 @@ static bool check_is_kept(const struct gate_input *input, const struct site_reco
 
         catalog_setting(input->txn, target, &setting);
         if (setting.store == STORE_BUCKET) {
-            gate_refuse(out, GATE_FAIL, "SITE_KEEPS_NO_COPY");
-            snprintf(out->text, sizeof out->text,
-                     "the layers of " BYTES_FMT
-                     " are kept only in the bucket, so the site " BYTES_FMT " would not keep them",
-                     BYTES_ARG(target), BYTES_ARG(site->name));
-            snprintf(out->next, sizeof out->next,
-                     "set --store both for that repository with `caisson replication`, or remove "
-                     "sites from the gate");
+            gate_fail(out, "SITE_KEEPS_NO_COPY",
+                      MESSAGE(SAY_SITE_KEEPS_NO_COPY, target, site->name),
+                      MESSAGE(FIX_SITE_KEEPS_NO_COPY));
             return false;
         }
     }
@@ -210,7 +198,6 @@ static bool check_site(const struct gate_input *input, const struct site_record 
 {
     const struct replicated_settings *settings = input->gate->settings;
     const struct copies_count count = count_copies(input, site);
-    char digest[DIGEST_TEXT_MAX];
 
     if (count.lacking == 0) {
         if (count.unproven > 0) {
@@ -218,16 +205,10 @@ static bool check_site(const struct gate_input *input, const struct site_record 
         }
         return count.unproven == 0;
     }
-    digest_format(count.first, digest);
-    gate_refuse(out, GATE_PENDING, "SITE_BEHIND");
-    snprintf(out->text, sizeof out->text,
-             "%zu of %zu digests are not yet on %u %s of the site " BYTES_FMT ": %.19s",
-             count.lacking, count.digests, (unsigned)settings->nodes,
-             settings->nodes == 1 ? "node" : "nodes", BYTES_ARG(site->name), digest);
-    snprintf(out->next, sizeof out->next,
-             "it continues by itself once they are copied, if the site has that many nodes and "
-             "copies; see `caisson site show " BYTES_FMT "`",
-             BYTES_ARG(site->name));
+    gate_wait(out, "SITE_BEHIND",
+              MESSAGE(SAY_SITE_BEHIND, count.lacking, count.digests, settings->nodes, site->name,
+                      count.first),
+              MESSAGE(FIX_SITE_BEHIND, site->name));
     return false;
 }
 
@@ -245,10 +226,8 @@ static size_t find_sites(const struct gate_input *input, struct site_record site
     }
     for (size_t i = 0; i < settings->n_sites; i++) {
         if (catalog_site(input->txn, bytes_of_string(settings->sites[i]), &sites[i]) != OK) {
-            gate_refuse(out, GATE_PENDING, "SITE_BEHIND");
-            snprintf(out->text, sizeof out->text, "the cluster has no site %s", settings->sites[i]);
-            snprintf(out->next, sizeof out->next,
-                     "create the site, or correct the pipeline; see `caisson site list`");
+            gate_wait(out, "SITE_BEHIND", MESSAGE(SAY_NO_SITE, settings->sites[i]),
+                      MESSAGE(FIX_NO_SITE));
             return 0;
         }
     }
@@ -268,11 +247,9 @@ static void decide_for_sites(const struct gate_input *input, struct gate_outcome
         }
     }
     if (n > 0) {
-        snprintf(out->text, sizeof out->text,
-                 "all content is on %u %s or more in " BYTES_FMT "%s" BYTES_FMT "%s",
-                 (unsigned)settings->nodes, settings->nodes == 1 ? "node" : "nodes",
-                 BYTES_ARG(sites[0].name), n > 1 ? " and in " : "", BYTES_ARG(sites[1].name),
-                 settings->within_ms > 0 ? ", that proved it" : "");
+        gate_say(out,
+                 MESSAGE(SAY_REPLICATED_IN_SITES, settings->nodes, sites[0].name, sites[1].name,
+                         MESSAGE(settings->within_ms > 0 ? SAY_PROVEN : SAY_NOTHING)));
     }
 }
 
@@ -281,7 +258,6 @@ static void decide_for_sites(const struct gate_input *input, struct gate_outcome
 static void decide_as_set(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct replicated_settings *settings = input->gate->settings;
-    char digest[DIGEST_TEXT_MAX];
     struct copies_count count;
 
     if (settings->is_for_all_sites || settings->n_sites > 0) {
@@ -290,28 +266,18 @@ static void decide_as_set(const struct gate_input *input, struct gate_outcome *o
     }
     count = count_copies(input, NULL);
     if (count.lacking == 0 && count.unproven == 0) {
-        snprintf(
-            out->text, sizeof out->text, "%zu %s on %u %s or more%s", count.digests,
-            gate_words(input->txn, input->promotion, count.digests, "digest,", "digests, each"),
-            (unsigned)settings->nodes,
-            gate_words(input->txn, input->promotion, settings->nodes, "node", "nodes"),
-            settings->within_ms > 0 ? ", that proved it" : "");
+        gate_say(out, MESSAGE(SAY_REPLICATED, count.digests, settings->nodes,
+                              MESSAGE(settings->within_ms > 0 ? SAY_PROVEN : SAY_NOTHING)));
         return;
     }
     if (count.lacking == 0) {
         refuse_unproven(input, &count, out);
         return;
     }
-    digest_format(count.first, digest);
-    gate_refuse(out, GATE_PENDING, "REPLICAS_MISSING");
-    snprintf(out->text, sizeof out->text, "%zu of %zu digests are on fewer than %u nodes: %.19s",
-             count.lacking, count.digests, (unsigned)settings->nodes, digest);
-    snprintf(out->next, sizeof out->next, "%s",
-             count.cold > 0 && replays_below(input->txn, LEVEL_8)
-                 ? "this gate counts disks, not the bucket: give the source `--store "
-                   "both` with `caisson replication`"
-                 : "they are copied by themselves while that many nodes are up; see "
-                   "`caisson cluster status`");
+    gate_wait(
+        out, "REPLICAS_MISSING",
+        MESSAGE(SAY_COPIES_MISSING, count.lacking, count.digests, settings->nodes, count.first),
+        MESSAGE(count.cold > 0 ? FIX_REPLICAS_IN_BUCKET : FIX_REPLICAS_MISSING));
 }
 
 /* Leave out the sites that have no nodes, and ask for no more copies than the active site has

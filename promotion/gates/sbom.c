@@ -1,3 +1,5 @@
+#include "promotion/gates/sbom.h"
+
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -5,17 +7,20 @@
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/field_name.h"
-#include "base/text/wildcard.h"
+#include "base/text/package_url.h"
 #include "promotion/evidence/document.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/license.h"
 #include "promotion/evidence/trust.h"
+#include "promotion/gates/answers.h"
+#include "promotion/gates/denied_package.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/fact_summary.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/image_walk.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -25,23 +30,16 @@
 /* "sbom": an SBOM of the image is attached, as SPDX or CycloneDX, signed unless signed is false; no
  * package has a licence of denyLicenses or is one of denyPackages: {"purl": "pkg:npm/event-stream",
  * "versions": ["3.3.6"]}, where '*' stands for any characters and no versions for all. With
- * perPlatform each image of an index needs its own.
+ * perPlatform each image of an index needs its own. That is the default of a gate that denies
+ * something, since the SBOM of an index usually describes only one of its platforms.
  *
- * Every SBOM that counts is checked, so that a second, different one cannot get around a denial. */
+ * Every SBOM that counts is checked, so that a second, different one cannot get around a denial.
+ * From LEVEL_12 on, a denial counts even if its SBOM is too old or has too few signers. */
 
-constexpr int DENIED_MAX = 64;
-
-struct denied_package {
-    const char *purl;
-    const json_t *versions; /* NULL: all. */
-};
-
-struct sbom_settings {
-    struct evidence_rule rule;
-    const json_t *formats, *licenses; /* NULL: any; none denied. */
-    struct denied_package packages[DENIED_MAX];
-    size_t n_packages;
-};
+bool sbom_denies(const struct sbom_settings *settings)
+{
+    return settings->licenses != NULL || settings->n_packages > 0;
+}
 
 static enum error parse_package(const json_t *object, const char *place, struct denied_package *out,
                                 struct reason *why)
@@ -59,8 +57,11 @@ static enum error parse_package(const json_t *object, const char *place, struct 
                     "\"pkg:npm/%%40angular/core\"",
                     place);
     }
-    return error != OK ? error
-                       : document_list(object, place, "versions", "versions", &out->versions, why);
+    if (error != OK) {
+        return error;
+    }
+    denied_package_read(out);
+    return document_list(object, place, "versions", "versions", &out->versions, why);
 }
 
 static enum error parse_packages(const struct gate_document *document, struct sbom_settings *out,
@@ -70,9 +71,9 @@ static enum error parse_packages(const struct gate_document *document, struct sb
     char place[320];
     enum error error = OK;
 
-    if (list != NULL && (!json_is_array(list) || json_array_size(list) > DENIED_MAX)) {
+    if (list != NULL && (!json_is_array(list) || json_array_size(list) > DENIED_PACKAGES_MAX)) {
         return fail(why, ERROR_INVALID, "%s: %s must be a list of at most %d", document->place,
-                    field_name("denyPackages"), DENIED_MAX);
+                    field_name("denyPackages"), DENIED_PACKAGES_MAX);
     }
     for (; out->n_packages < json_array_size(list) && error == OK; out->n_packages++) {
         snprintf(place, sizeof place, "%s: %s %zu", document->place, field_name("denyPackages"),
@@ -104,7 +105,9 @@ static enum error parse_formats(const struct gate_document *document, struct sbo
 
 static enum error parse(const struct gate_document *document, struct gate *gate, struct reason *why)
 {
-    struct sbom_settings *settings = gate->settings = memory_zero(sizeof *settings);
+    size_t n = json_array_size(json_object_get(document->object, "denyPackages"));
+    struct sbom_settings *settings = gate->settings = memory_zero(
+        sizeof *settings + (n <= DENIED_PACKAGES_MAX ? n : 0) * sizeof settings->packages[0]);
     bool is_signed = true, is_every_platform = false;
     enum error error;
 
@@ -131,6 +134,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     if (error == OK && !is_signed && !settings->rule.is_any_signer) {
         return fail(why, ERROR_INVALID, "%s: signers is set, but signed is false", document->place);
     }
+    settings->states_per_platform = json_object_get(document->object, "perPlatform") != NULL;
     settings->rule.is_veto = true;
     settings->rule.level = is_every_platform ? EVIDENCE_OF_PLATFORMS : EVIDENCE_OF_ROOT;
     return error;
@@ -181,43 +185,24 @@ static bool is_sbom(const struct evidence_case *one, const struct evidence_fact 
     return is_one;
 }
 
-/* Some package managers ignore letter case in names, and tools copy the names as they find them. */
-static bool is_denied(const struct denied_package *denied, const char *package, bool in_any_case)
-{
-    const char *version = strrchr(package, '@');
-    char name[256];
-    const json_t *pattern;
-    size_t i;
-
-    snprintf(name, sizeof name, "%.*s",
-             (int)(version != NULL ? (size_t)(version - package) : strlen(package)), package);
-    if (!(in_any_case ? wildcard_matches_any_case(denied->purl, name)
-                      : wildcard_matches(denied->purl, name))) {
-        return false;
-    }
-    json_array_foreach(denied->versions, i, pattern)
-    {
-        if (wildcard_matches(json_string_value(pattern), version != NULL ? version + 1 : "")) {
-            return true;
-        }
-    }
-    return denied->versions == NULL;
-}
-
 static void check_packages(struct evidence_case *one, const json_t *packages)
 {
     const struct sbom_settings *settings = one->input->gate->settings;
     bool in_any_case = !replays_below(one->input->txn, IMAGE_PARTS_LEVEL);
-    const json_t *package;
-    size_t i, k;
+    bool reads_urls = catalog_level(one->input->txn) >= LEVEL_12;
 
-    json_array_foreach(packages, i, package)
-    {
-        for (k = 0; k < settings->n_packages; k++) {
-            if (is_denied(&settings->packages[k], json_string_value(package), in_any_case)) {
-                evidence_fail(one, "PACKAGE_DENIED", "build it without, or with another version",
-                              "it contains %.*s", gate_width(one->out, 200),
-                              json_string_value(package));
+    for (size_t i = 0; i < json_array_size(packages) && settings->n_packages > 0; i++) {
+        const char *text = json_string_value(json_array_get(packages, i));
+        struct package_url url;
+        bool is_url = reads_urls && package_url_read_normal(text, &url);
+
+        for (size_t k = 0; k < settings->n_packages; k++) {
+            const struct denied_package *denied = &settings->packages[k];
+
+            if (reads_urls ? denied_package_matches(denied, text, is_url ? &url : NULL)
+                           : denied_package_matches_text(denied, text, in_any_case)) {
+                evidence_fail(one, "PACKAGE_DENIED", MESSAGE(SAY_PACKAGE_DENIED, text),
+                              MESSAGE(FIX_PACKAGE_DENIED));
                 return;
             }
         }
@@ -234,17 +219,38 @@ static void check_licenses(struct evidence_case *one, const json_t *licenses)
     {
         const char *name = json_string_value(denied), *package;
 
-        if (!replays_below(one->input->txn, IMAGE_PARTS_LEVEL)) {
+        if (catalog_level(one->input->txn) >= LEVEL_12) {
+            name = license_find_any_spelling(licenses, name);
+        } else if (!replays_below(one->input->txn, IMAGE_PARTS_LEVEL)) {
             name = license_find(licenses, name);
         }
         package = name == NULL ? NULL : json_member_string(licenses, name);
         if (package != NULL) {
-            evidence_fail(one, "LICENSE_DENIED", "build it without that package",
-                          "%.*s has the licence %.*s", gate_width(one->out, 120), package,
-                          gate_width(one->out, 100), name);
+            evidence_fail(one, "LICENSE_DENIED", MESSAGE(SAY_LICENSE_DENIED, package, name),
+                          MESSAGE(FIX_LICENSE_DENIED));
             return;
         }
     }
+}
+
+static void check_denials(struct evidence_case *one, const json_t *details)
+{
+    check_licenses(one, json_object_get(details, "licenses"));
+    if (one->out->result == GATE_PASS) {
+        check_packages(one, json_object_get(details, "packages"));
+    }
+}
+
+static bool lists_denied(const struct evidence_case *one, const struct evidence_fact *fact)
+{
+    struct gate_outcome outcome = {.result = GATE_PASS};
+    struct evidence_case trial = *one;
+    json_t *details = fact_details(one, fact);
+
+    trial.out = &outcome;
+    check_denials(&trial, details);
+    json_decref(details);
+    return outcome.result != GATE_PASS;
 }
 
 /* Only a pattern for package URLs is sure to match none of the files that were left out. */
@@ -254,11 +260,9 @@ static void check_omitted(struct evidence_case *one)
 
     for (size_t i = 0; i < settings->n_packages; i++) {
         if (strncasecmp(settings->packages[i].purl, "pkg:", 4) != 0) {
-            evidence_fail(
-                one, "SBOM_TOO_LARGE",
-                "begin each purl in deny_packages with pkg:, or list fewer files in the SBOM",
-                "the SBOM lists too many files to search their names for %s",
-                settings->packages[i].purl);
+            evidence_fail(one, "SBOM_TOO_LARGE",
+                          MESSAGE(SAY_TOO_MANY_FILES, settings->packages[i].purl),
+                          MESSAGE(FIX_TOO_MANY_FILES));
             return;
         }
     }
@@ -292,9 +296,9 @@ static void note_others(struct evidence_case *one)
 
         snprintf(type, sizeof type, "%.*s", BYTES_ARG(fact->predicate_type));
         if (has_known_type(fact) && !is_sbom(one, fact)) {
-            evidence_ignore(one, fact, "it is in none of the formats that the gate lists");
+            evidence_ignore(one, fact, SAY_FORMAT_UNLISTED);
         } else if (!has_known_type(fact) && document_is_sbom(type)) {
-            evidence_ignore(one, fact, "it is neither SPDX 2 nor CycloneDX in JSON");
+            evidence_ignore(one, fact, SAY_FORMAT_UNKNOWN);
         }
     }
 }
@@ -302,28 +306,24 @@ static void note_others(struct evidence_case *one)
 static void check(struct evidence_case *one)
 {
     const struct sbom_settings *settings = one->input->gate->settings;
-    size_t i;
+    bool has_enough;
 
     note_others(one);
     evidence_keep(one, is_sbom);
     evidence_cite(one);
-    if (settings->rule.takes_unsigned ? one->findings.n_facts == 0
-                                      : evidence_signers(one) < one->rule->min) {
-        evidence_lacks(one, "an SBOM", "SBOM_MISSING");
-        return;
-    }
-    for (i = 0; i < one->findings.n_facts && one->out->result == GATE_PASS; i++) {
+    has_enough = settings->rule.takes_unsigned ? one->findings.n_facts > 0
+                                               : evidence_signers(one) >= one->rule->min;
+    /* A lack of SBOMs would not block an index that has its own, but a denial does. */
+    for (size_t i = 0; i < one->findings.n_facts && one->out->result == GATE_PASS &&
+                       (has_enough || one->rule->is_failure != NULL);
+         i++) {
         json_t *details = details_of(one, &one->findings.facts[i]);
 
-        if (details == NULL && (settings->licenses != NULL || settings->n_packages > 0)) {
-            evidence_fail(one, "SBOM_TOO_LARGE", "deny nothing, or split the image",
-                          "the SBOM lists more than is kept of one, so that what is denied cannot "
-                          "be looked for");
+        if (details == NULL && sbom_denies(settings)) {
+            evidence_fail(one, "SBOM_TOO_LARGE", MESSAGE(SAY_SBOM_TOO_LARGE),
+                          MESSAGE(FIX_SBOM_TOO_LARGE));
         } else {
-            check_licenses(one, json_object_get(details, "licenses"));
-            if (one->out->result == GATE_PASS) {
-                check_packages(one, json_object_get(details, "packages"));
-            }
+            check_denials(one, details);
             if (one->out->result == GATE_PASS && json_object_get(details, "filesOmitted") != NULL &&
                 !replays_below(one->input->txn, LEVEL_11)) {
                 check_omitted(one);
@@ -331,16 +331,38 @@ static void check(struct evidence_case *one)
         }
         json_decref(details);
     }
-    if (one->out->result == GATE_PASS) {
-        snprintf(one->out->text, sizeof one->out->text, "%s has an SBOM", one->name);
+    if (one->out->result == GATE_PASS && !has_enough) {
+        evidence_lacks(one, MESSAGE(SAY_AN_SBOM), "SBOM_MISSING");
+    } else if (one->out->result == GATE_PASS) {
+        gate_say(one->out, MESSAGE(SAY_HAS_SBOM, EVIDENCE_NAME(one)));
     }
 }
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct sbom_settings *settings = input->gate->settings;
+    struct evidence_rule rule = settings->rule;
+    struct gate_outcome of_index = *out;
 
-    evidence_decide(input, &settings->rule, check, out);
+    if (catalog_level(input->txn) < LEVEL_12 || !sbom_denies(settings)) {
+        evidence_decide(input, &rule, check, out);
+        return;
+    }
+    rule.is_failure = lists_denied;
+    if (settings->states_per_platform && rule.level == EVIDENCE_OF_ROOT) {
+        evidence_decide(input, &rule, check, out);
+        return;
+    }
+    rule.level = EVIDENCE_OF_PLATFORMS;
+    evidence_decide(input, &rule, check, out);
+    /* The index then needs no SBOM, but what is denied in one still counts. */
+    rule.level = EVIDENCE_OF_ROOT;
+    rule.min = 1;
+    rule.on_missing = EVIDENCE_MISSING_PASSES;
+    evidence_decide(input, &rule, check, &of_index);
+    if (!gate_result_passes(of_index.result) && strcmp(of_index.code, "SBOM_MISSING") != 0) {
+        answer_merge(out, &of_index);
+    }
 }
 
 static const char *const members[] = {
@@ -350,5 +372,6 @@ static const char *const members[] = {
 const struct gate_kind gate_kind_sbom = {.name = "sbom",
                                          .members = members,
                                          .is_about_evidence = true,
+                                         .judges_each_image = true,
                                          .parse = parse,
                                          .decide = decide};

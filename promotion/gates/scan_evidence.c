@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "promotion/evidence/evidence.h"
-#include "promotion/evidence/scan_gaps.h"
-#include "promotion/evidence/severity.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/fact_summary.h"
 #include "promotion/gates/gate.h"
@@ -18,6 +16,9 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/scan_exceptions.h"
+#include "promotion/reports/scan_gaps.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/reports/severity.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stamps.h"
@@ -107,24 +108,16 @@ void scan_evidence_add_exception(struct evidence_case *one, json_t *exception)
     json_decref(exception);
 }
 
-/* A summary, and a long report, have a number in place of a list. */
-static json_int_t count_of(const json_t *list)
-{
-    return json_is_integer(list) ? json_integer_value(list) : (json_int_t)json_array_size(list);
-}
-
-/* Before any exception. Null if the report was too long to store. */
+/* Before any exception. Null if the report was too large. */
 static json_t *counts_of(const json_t *details)
 {
     const json_t *all = json_object_get(details, "vulnerabilities");
     json_t *counts = all != NULL ? json_object() : json_null();
 
     for (size_t i = 0; all != NULL && i < SEVERITIES; i++) {
-        const json_t *lists = json_object_get(all, severity_names[i]);
+        size_t n = scan_summary_total(details, i);
 
-        json_object_set_new(counts, severity_names[i],
-                            json_integer(count_of(json_object_get(lists, "fixable")) +
-                                         count_of(json_object_get(lists, "unfixable"))));
+        json_object_set_new(counts, severity_names[i], json_integer((json_int_t)n));
     }
     return counts;
 }
@@ -247,10 +240,10 @@ static bool name_exceptions(const json_t *exceptions, json_t *names)
 
 void scan_evidence_sum_up(const json_t *entries, struct gate_outcome *out)
 {
-    size_t n = json_array_size(entries), n_failed = 0, n_excepted = 0, used = strlen(out->text);
+    size_t n = json_array_size(entries), n_failed = 0, n_excepted = 0;
     json_t *names = json_array();
+    char list[GATE_NEXT_SIZE] = "";
     bool is_whole = true;
-    struct buffer text;
 
     for (size_t i = 0; i < n; i++) {
         const json_t *entry = json_array_get(entries, i);
@@ -261,21 +254,16 @@ void scan_evidence_sum_up(const json_t *entries, struct gate_outcome *out)
         n_excepted += json_array_size(exceptions) > 0;
         is_whole = is_whole && name_exceptions(exceptions, names);
     }
-    buffer_init(&text, 2 * (size_t)GATE_TEXT_SIZE);
     if (out->result == GATE_FAIL && n_failed > 1) {
-        buffer_print(&text, "; %zu of %zu images fail", n_failed, n);
+        gate_say_more(out, MESSAGE(SAY_IMAGES_FAIL, n_failed, n));
     } else if (gate_result_passes(out->result) && n_excepted > 0) {
         out->item_number = 0; /* The exceptions may be those of any image. */
-        buffer_print(&text, "; exceptions were used for %zu of %zu %s:", n_excepted, n,
-                     n == 1 ? "image" : "images");
         for (size_t i = 0; i < json_array_size(names); i++) {
-            buffer_print(&text, "%s %s", i > 0 ? "," : "",
-                         json_string_value(json_array_get(names, i)));
+            gate_list_add(list, sizeof list, json_bytes(json_array_get(names, i)));
         }
-        buffer_append_string(&text, is_whole ? "" : " and more");
+        gate_say_more(out, MESSAGE(is_whole ? SAY_EXCEPTIONS_USED : SAY_MORE_EXCEPTIONS_USED,
+                                   n_excepted, n, list));
     }
-    snprintf(out->text + used, sizeof out->text - used, BYTES_FMT, BYTES_ARG(buffer_view(&text)));
-    buffer_release(&text);
     json_decref(names);
 }
 
@@ -324,7 +312,7 @@ json_t *scan_evidence_of(struct catalog_txn *txn, const struct stage *stage,
     for (size_t i = 0; i < stage->n_gates; i++) {
         const struct gate *gate = &stage->gates[i];
 
-        if (gate_applies(stage, gate, promotion)) {
+        if (gate_applies(txn, stage, gate, promotion)) {
             add_gate(&input, gate);
             for (size_t k = 0; k < gate->n_parts; k++) {
                 add_gate(&input, &gate->parts[k]);

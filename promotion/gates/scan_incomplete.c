@@ -3,27 +3,26 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "promotion/evidence/scan_gaps.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/reports/scan_gaps.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* What closes each gap. */
-static const char *const remedies[SCAN_GAP_N] = {
-    [SCAN_GAP_UNIDENTIFIED_ARCHIVES] = "give the scanner a Java index, or keep their metadata",
-    [SCAN_GAP_UNREAD_SYSTEM] = "keep the database of the package manager in the image",
-    [SCAN_GAP_UNSUPPORTED_SYSTEM] = "build it on a system that the scanner supports",
-    [SCAN_GAP_END_OF_LIFE] = "build it on a release that still gets security updates",
-    [SCAN_GAP_UNKNOWN_LAYERS] = "build it with layers of the standard media types",
-    [SCAN_GAP_UNSUPPORTED_LANGUAGE] = "give the scanner a full database, or correct the version",
-    [SCAN_GAP_OLD_WORKER] = "upgrade the scan workers and scan it again",
+/* What closes each gap, except that of an old worker. */
+static const enum message_code remedies[SCAN_GAP_N] = {
+    [SCAN_GAP_UNIDENTIFIED_ARCHIVES] = FIX_UNIDENTIFIED_ARCHIVES,
+    [SCAN_GAP_UNREAD_SYSTEM] = FIX_UNREAD_SYSTEM,
+    [SCAN_GAP_UNSUPPORTED_SYSTEM] = FIX_UNSUPPORTED_SYSTEM,
+    [SCAN_GAP_END_OF_LIFE] = FIX_END_OF_LIFE,
+    [SCAN_GAP_UNKNOWN_LAYERS] = FIX_UNKNOWN_LAYERS,
+    [SCAN_GAP_UNSUPPORTED_LANGUAGE] = FIX_UNSUPPORTED_LANGUAGE,
 };
 
 static enum scan_gap first_of(unsigned gaps)
@@ -55,25 +54,16 @@ void scan_incomplete_fail(struct evidence_case *one, struct bytes author,
                           const struct refused_gaps *refused)
 {
     enum scan_gap first = first_of(refused->gaps);
-    char names[SCAN_GAP_N * 32] = "", next[GATE_NEXT_SIZE], digest[DIGEST_TEXT_MAX];
-    size_t used;
+    char names[SCAN_GAP_N * 32] = "";
 
     for (enum scan_gap gap = first; gap < SCAN_GAP_N; gap++) {
-        used = strlen(names);
         if ((refused->gaps & SCAN_GAP_BIT(gap)) != 0) {
-            snprintf(names + used, sizeof names - used, "%s%s", used > 0 ? ", " : "",
-                     scan_gap_names[gap]);
+            gate_list_add(names, sizeof names, bytes_of_string(scan_gap_names[gap]));
         }
     }
-    if (first == SCAN_GAP_OLD_WORKER) {
-        digest_format(one->subject, digest);
-        snprintf(next, sizeof next,
-                 "add %s to the gate's allow_incomplete, or %s: caisson scan run " BYTES_FMT "@%s",
-                 names, remedies[first], BYTES_ARG(one->item->source), digest);
-    } else {
-        snprintf(next, sizeof next, "%s; or accept the risk: add %s to the gate's allow_incomplete",
-                 remedies[first], names);
-    }
-    evidence_fail(one, "SCAN_INCOMPLETE", next, "the scan by %.*s is incomplete (%s): %s",
-                  BYTES_ARG(author), names, refused->text);
+    evidence_fail(one, "SCAN_INCOMPLETE",
+                  MESSAGE(SAY_SCAN_INCOMPLETE, author, names, refused->text),
+                  first == SCAN_GAP_OLD_WORKER
+                      ? MESSAGE(FIX_OLD_WORKER, names, one->item->source, one->subject)
+                      : MESSAGE(FIX_GAP, MESSAGE(remedies[first]), names));
 }

@@ -2,11 +2,11 @@
 #define PROMOTION_GATES_SCAN_INCOMPLETE_H
 
 #include "base/bytes.h"
-#include "promotion/evidence/scan_gaps.h"
+#include "promotion/reports/scan_gaps.h"
 
 #include <jansson.h>
 
-/* Incomplete results (promotion/evidence/scan_gaps.h) in the gate "vulnerabilities": one passes
+/* Incomplete results (promotion/reports/scan_gaps.h) in the gate "vulnerabilities": one passes
  * only if allowIncomplete names each of its gaps. Private to that gate. */
 
 struct evidence_case;

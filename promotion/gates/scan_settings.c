@@ -1,25 +1,22 @@
 #include "promotion/gates/scan_settings.h"
 
 #include "base/bytes.h"
-#include "base/bytes_trim.h"
 #include "base/error.h"
-#include "base/text/letters.h"
-#include "promotion/evidence/scan_gaps.h"
+#include "base/json.h"
 #include "promotion/evidence/scan_result.h"
+#include "promotion/gates/denials.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
-#include "promotion/record/scan_search.h"
+#include "promotion/reports/scan_gaps.h"
+#include "store/catalog/level.h"
 #include "store/catalog/scans/scanners.h"
 
+#include <ctype.h>
 #include <string.h>
 
 constexpr size_t PLACES_MAX = (size_t)1 + GATE_PARTS_MAX;
-constexpr int QUOTE_SIZE = 64;
-#define DENY_REMEDY                                                                                \
-    "each vulnerability by its whole id, such as CVE-2026-1111, in an entry of its own, or limit " \
-    "them by severity with max"
 
 /* The gate itself for place 0, then its parts. NULL if that one is no scan gate. */
 static const struct gate *scan_gate_at(const struct stage *stage, size_t place)
@@ -83,68 +80,13 @@ static bool is_in_force(const struct pipeline *in_force, const char *stage_name,
     return false;
 }
 
-/* True if a gate of that stage and id has the entry in deny. */
-static bool is_denied_in_force(const struct pipeline *in_force, const char *stage_name,
-                               const struct gate *gate, const json_t *entry)
-{
-    const struct stage *stage =
-        in_force != NULL ? pipeline_stage(in_force, bytes_of_string(stage_name)) : NULL;
-
-    for (size_t i = 0; stage != NULL && i < stage->n_gates * PLACES_MAX; i++) {
-        const struct gate *other = scan_gate_at(stage, i);
-        const struct vulnerabilities_settings *stored;
-
-        if (other == NULL || strcmp(other->id, gate->id) != 0) {
-            continue;
-        }
-        stored = other->settings;
-        for (size_t k = 0; k < json_array_size(stored->deny); k++) {
-            if (json_equal(json_array_get(stored->deny, k), entry)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-static enum error check_deny(const struct stage *stage, const struct gate *gate,
-                             const struct pipeline *in_force, struct reason *why)
-{
-    const struct vulnerabilities_settings *settings = gate->settings;
-
-    for (size_t i = 0; i < json_array_size(settings->deny); i++) {
-        const json_t *entry = json_array_get(settings->deny, i);
-        struct bytes text = bytes_of_string(json_string_value(entry)), id = bytes_trim(text);
-        char shown[QUOTE_SIZE];
-
-        if (scan_id_is_plausible(text) || is_denied_in_force(in_force, stage->name, gate, entry)) {
-            continue;
-        }
-        letters_copy(shown, sizeof shown, json_string_value(entry), text.size);
-        if (scan_id_is_plausible(id)) {
-            return fail(
-                why, ERROR_INVALID,
-                "stage %s, gate %s: deny: \"%s\" has spaces around it: did you mean \"%.*s\"?",
-                stage->name, gate->id, shown, BYTES_ARG(id));
-        }
-        return fail(why, ERROR_INVALID,
-                    "stage %s, gate %s: deny: \"%s\" can never match: name " DENY_REMEDY,
-                    stage->name, gate->id, shown);
-    }
-    return OK;
-}
-
 static enum error check_stage(struct catalog_txn *txn, const struct stage *stage,
                               const struct pipeline *in_force, struct reason *why)
 {
     for (size_t i = 0; i < stage->n_gates * PLACES_MAX; i++) {
         const struct gate *gate = scan_gate_at(stage, i);
         const struct vulnerabilities_settings *settings = gate != NULL ? gate->settings : NULL;
-        enum error error = gate != NULL ? check_deny(stage, gate, in_force, why) : OK;
 
-        if (error != OK) {
-            return error;
-        }
         for (size_t k = 0; settings != NULL && k < settings->n_registry; k++) {
             const char *name = settings->registry[k];
             const char *lacking = lacking_name(txn, settings->scanners, name);
@@ -163,7 +105,7 @@ static enum error check_stage(struct catalog_txn *txn, const struct stage *stage
 enum error scan_settings_check(struct catalog_txn *txn, const struct pipeline *pipeline,
                                const struct pipeline *in_force, struct reason *why)
 {
-    enum error error = OK;
+    enum error error = denials_check(pipeline, in_force, catalog_level(txn), why);
 
     for (size_t i = 0; i < pipeline->n_stages && error == OK; i++) {
         error = check_stage(txn, &pipeline->stages[i], in_force, why);
@@ -242,26 +184,24 @@ static void review_scanner(const struct review *review, const char *name)
     }
 }
 
-static void review_denied(const struct review *review, const char *entry)
+static void review_denial(const struct pipeline *pipeline, const json_t *futile, json_t *list)
 {
-    struct bytes text = bytes_of_string(entry);
-    char shown[QUOTE_SIZE];
+    const char *remedy = json_member_string(futile, "remedy");
+    bool is_spaced = denial_is_spaced(futile);
 
-    if (scan_id_is_plausible(text)) {
-        return;
-    }
-    letters_copy(shown, sizeof shown, entry, text.size);
-    if (scan_id_is_plausible(bytes_trim(text))) {
-        add(review,
-            json_sprintf(
-                "\"%s\" in deny has spaces around it, and matched nothing below that level", shown),
-            json_string("Remove the spaces"));
-        return;
-    }
-    add(review, json_sprintf("\"%s\" in deny can never match", shown),
-        json_string("Name " DENY_REMEDY));
-    json_object_set_new(json_array_get(review->list, json_array_size(review->list) - 1), "effect",
-                        json_string("may pass images that it is meant to block"));
+    json_array_append_new(
+        list,
+        json_pack("{s:s, s:o, s:o, s:o, s:s*}", "pipeline", pipeline->name, "what",
+                  json_sprintf("the gate %s of stage %s", json_member_string(futile, "gate"),
+                               json_member_string(futile, "stage")),
+                  "because",
+                  json_sprintf("\"%s\" in %s %s", json_member_string(futile, "entry"),
+                               json_member_string(futile, "key"),
+                               is_spaced
+                                   ? "has spaces around it, and matched nothing below that level"
+                                   : "can never match"),
+                  "remedy", json_sprintf("%c%s", toupper((unsigned char)remedy[0]), remedy + 1),
+                  "effect", is_spaced ? NULL : "may pass images that it is meant to block"));
 }
 
 static void review_gate(const struct review *review)
@@ -278,15 +218,13 @@ static void review_gate(const struct review *review)
     for (size_t i = 0; i < settings->n_registry; i++) {
         review_scanner(review, settings->registry[i]);
     }
-    for (size_t i = 0; i < json_array_size(settings->deny); i++) {
-        review_denied(review, json_string_value(json_array_get(settings->deny, i)));
-    }
 }
 
 void scan_settings_list_outdated(struct catalog_txn *txn, const struct pipeline *pipeline,
                                  uint64_t now_ms, json_t *list)
 {
     struct review review = {.txn = txn, .pipeline = pipeline, .now_ms = now_ms, .list = list};
+    json_t *futile = denials_find_futile(pipeline, LEVEL_12);
 
     for (size_t i = 0; i < pipeline->n_stages; i++) {
         review.stage = &pipeline->stages[i];
@@ -297,4 +235,8 @@ void scan_settings_list_outdated(struct catalog_txn *txn, const struct pipeline 
             }
         }
     }
+    for (size_t i = 0; i < json_array_size(futile); i++) {
+        review_denial(pipeline, json_array_get(futile, i), list);
+    }
+    json_decref(futile);
 }

@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 
-void seats_add(struct seats *seats, struct bytes name, unsigned rules)
+void seats_add(struct seats *seats, struct bytes name, rule_set rules)
 {
     size_t i = 0;
 
@@ -16,7 +16,7 @@ void seats_add(struct seats *seats, struct bytes name, unsigned rules)
     seats->people[i].rules |= rules;
 }
 
-unsigned seats_people(const struct seats *seats, unsigned rules)
+unsigned seats_people(const struct seats *seats, rule_set rules)
 {
     unsigned n = 0;
 
@@ -26,7 +26,7 @@ unsigned seats_people(const struct seats *seats, unsigned rules)
     return n;
 }
 
-unsigned seats_wanted(const struct seats *seats, unsigned rules)
+unsigned seats_wanted(const struct seats *seats, rule_set rules)
 {
     unsigned n = 0;
 
@@ -36,21 +36,50 @@ unsigned seats_wanted(const struct seats *seats, unsigned rules)
     return n;
 }
 
-/* By Hall's theorem, a maximum matching leaves as many seats empty as the worst set of rules has
- * more seats than people. There are few sets, so all are tried. Of equally bad sets, one is a
- * subset of all others; it comes first, and only its people relieve every one of them. */
-unsigned seats_empty(const struct seats *seats, unsigned *rules)
+struct seating {
+    const struct seats *seats;
+    rule_set seat_of[SEATS_PEOPLE_MAX]; /* The one rule for which each person sits; 0: none. */
+    rule_set tried;
+};
+
+/* Fills another seat of the rule. A person who sits for another rule moves over if somebody else
+ * can take that seat. This is an augmenting path, so the seating ends as a maximum matching. */
+static bool fill_seat(struct seating *seating, rule_set rule)
 {
-    unsigned most = 0;
+    const struct seats *seats = seating->seats;
 
-    *rules = 0;
-    for (unsigned set = 1; set < 1u << SEATS_RULES_MAX; set++) {
-        unsigned wanted = seats_wanted(seats, set), people = seats_people(seats, set);
+    seating->tried |= rule;
+    for (size_t i = 0; i < seats->n_people; i++) {
+        rule_set seat = seating->seat_of[i];
 
-        if (wanted > people + most) {
-            most = wanted - people;
-            *rules = set;
+        if ((seats->people[i].rules & rule) != 0 &&
+            (seat == 0 || ((seating->tried & seat) == 0 && fill_seat(seating, seat)))) {
+            seating->seat_of[i] = rule;
+            return true;
         }
     }
-    return most;
+    return false;
+}
+
+/* A search that fails has tried exactly the rules from which a further person could free one. */
+unsigned seats_empty(const struct seats *seats, rule_set rules, rule_set *lacking)
+{
+    struct seating seating = {.seats = seats};
+    rule_set exhausted = 0;
+    unsigned n_empty = 0;
+
+    for (unsigned i = 0; i < SEATS_RULES_MAX; i++) {
+        for (unsigned left = (rules & RULE_BIT(i)) != 0 ? seats->wanted[i] : 0; left > 0; left--) {
+            seating.tried = exhausted;
+            if (!fill_seat(&seating, RULE_BIT(i))) {
+                exhausted = seating.tried;
+                n_empty += left;
+                break;
+            }
+        }
+    }
+    if (lacking != NULL) {
+        *lacking = exhausted;
+    }
+    return n_empty;
 }

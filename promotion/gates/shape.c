@@ -106,19 +106,17 @@ struct shape_walk {
     const struct promotion_item *item;
     struct gate_outcome *out;
     uint64_t found;  /* A bit for each required platform that the index names. */
-    char other[128]; /* The first platform that is not required; "": none. */
+    bool has_other;  /* It also names a platform that is not required. */
+    char other[128]; /* The first such platform; "": the index does not say which. */
     unsigned level;  /* The cluster's. */
     size_t n_images; /* Neither indexes nor attestations. */
 };
 
-static void refuse(const struct shape_walk *walk, const char *code, const char *text,
-                   const char *next)
+static void refuse(const struct shape_walk *walk, const char *code, struct message text,
+                   enum message_code next)
 {
     if (walk->out->result == GATE_PASS) {
-        gate_refuse(walk->out, GATE_FAIL, code);
-        snprintf(walk->out->text, sizeof walk->out->text, "the image of %.*s %s",
-                 BYTES_ARG(walk->item->source), text);
-        snprintf(walk->out->next, sizeof walk->out->next, "%s", next);
+        gate_fail(walk->out, code, text, MESSAGE(next));
     }
 }
 
@@ -150,15 +148,11 @@ static bool is_listed(const json_t *types, struct bytes type)
 }
 
 static void check_type(const struct shape_walk *walk, const json_t *types, struct bytes type,
-                       const char *what, const char *code)
+                       enum message_code text, const char *code)
 {
-    char text[400];
-
     if (types != NULL &&
         !(walk->level >= IMAGE_PARTS_LEVEL ? is_listed(types, type) : names_have(types, type))) {
-        snprintf(text, sizeof text, "has the %s \"%.*s\", which the gate does not list", what,
-                 BYTES_ARG(gate_quote(walk->out, type, 100)));
-        refuse(walk, code, text, "promote one of the types that the gate lists");
+        refuse(walk, code, MESSAGE(text, GATE_IMAGE(walk->item), type), FIX_TYPE_DENIED);
     }
 }
 
@@ -171,17 +165,13 @@ static void check_disguise(const struct shape_walk *walk, const struct manifest_
         return;
     }
     if (artifact_is_taken_as(record, BYTES_LITERAL(ARTIFACT_CHART))) {
-        check_type(walk, types, BYTES_LITERAL(ARTIFACT_CHART), "content of a chart, of the type",
+        check_type(walk, types, BYTES_LITERAL(ARTIFACT_CHART), SAY_CHART_TYPE_DENIED,
                    "ARTIFACT_TYPE_DENIED");
     }
     if (artifact_may_run(record) && !is_listed(types, BYTES_LITERAL(ARTIFACT_OCI_IMAGE)) &&
         !is_listed(types, BYTES_LITERAL(ARTIFACT_DOCKER_IMAGE))) {
-        refuse(
-            walk, "ARTIFACT_TYPE_DENIED",
-            "can be run by container engines, whatever type it states, and the gate lists no "
-            "type of images",
-            "promote an artifact without an image's config and layers, or add " ARTIFACT_OCI_IMAGE
-            " to artifact_types");
+        refuse(walk, "ARTIFACT_TYPE_DENIED", MESSAGE(SAY_RUNNABLE, GATE_IMAGE(walk->item)),
+               FIX_RUNNABLE);
     }
 }
 
@@ -215,10 +205,9 @@ static void note_platforms(struct shape_walk *walk, const struct manifest_record
         bits = required_as(walk, platform);
         walk->found |= bits;
         /* Except "unknown/unknown": BuildKit lists its attestations as such images. */
-        if (bits == 0 && walk->other[0] == '\0' &&
-            !bytes_equal_string(platform, "unknown/unknown")) {
-            snprintf(walk->other, sizeof walk->other, "%s",
-                     platform.size > 0 ? ref.platform : "(none named)");
+        if (bits == 0 && !walk->has_other && !bytes_equal_string(platform, "unknown/unknown")) {
+            walk->has_other = true;
+            snprintf(walk->other, sizeof walk->other, "%s", ref.platform);
         }
     }
 }
@@ -226,28 +215,27 @@ static void note_platforms(struct shape_walk *walk, const struct manifest_record
 static void check_platforms(struct shape_walk *walk, const struct image_manifest *root)
 {
     const json_t *wanted = walk->settings->platforms;
-    char text[200];
     size_t i;
 
     if (!root->is_index) {
-        refuse(walk, "PLATFORM_MISSING",
-               "is a single image and no index, so that its platforms are not known",
-               "push an index that names the platforms, and promote that");
+        refuse(walk, "PLATFORM_MISSING", MESSAGE(SAY_NO_INDEX, GATE_IMAGE(walk->item)),
+               FIX_NO_INDEX);
         return;
     }
     note_platforms(walk, root->record);
     for (i = 0; i < json_array_size(wanted); i++) {
         if ((walk->found & (UINT64_C(1) << i)) == 0) {
-            snprintf(text, sizeof text, "has nothing for %.*s", gate_width(walk->out, 100),
-                     json_string_value(json_array_get(wanted, i)));
-            refuse(walk, "PLATFORM_MISSING", text,
-                   "build for every platform that is required, push the index and promote that");
+            refuse(walk, "PLATFORM_MISSING",
+                   MESSAGE(SAY_PLATFORM_MISSING, GATE_IMAGE(walk->item),
+                           json_string_value(json_array_get(wanted, i))),
+                   FIX_PLATFORM_MISSING);
         }
     }
-    if (walk->settings->is_exact && walk->other[0] != '\0') {
-        snprintf(text, sizeof text, "is also for platform %s, which the gate does not list",
-                 walk->other);
-        refuse(walk, "PLATFORM_DENIED", text, "push an index without it, and promote that");
+    if (walk->settings->is_exact && walk->has_other) {
+        refuse(walk, "PLATFORM_DENIED",
+               MESSAGE(walk->other[0] != '\0' ? SAY_PLATFORM_DENIED : SAY_PLATFORM_UNNAMED,
+                       GATE_IMAGE(walk->item), walk->other),
+               FIX_PLATFORM_DENIED);
     }
 }
 
@@ -285,8 +273,8 @@ static void check_root(const struct gate_input *input, struct shape_walk *walk,
     }
     if (settings->is_top_level_only && !promotion_is(input->promotion, KIND_SYNC) &&
         is_part(input->txn, walk->item->source, root->digest)) {
-        refuse(walk, "NOT_TOP_LEVEL", "is a part of an index that is there too",
-               "promote the index, which brings all of its images");
+        refuse(walk, "NOT_TOP_LEVEL", MESSAGE(SAY_NOT_TOP_LEVEL, GATE_IMAGE(walk->item)),
+               FIX_NOT_TOP_LEVEL);
     }
 }
 
@@ -310,15 +298,14 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
 {
     const struct shape_visit *visit = data;
     struct shape_walk *walk = visit->walk;
-    char text[120];
 
     if (manifest->is_root) {
-        check_type(walk, walk->settings->media_types, manifest->record->media_type, "media type",
-                   "MEDIA_TYPE_DENIED");
+        check_type(walk, walk->settings->media_types, manifest->record->media_type,
+                   SAY_MEDIA_TYPE_DENIED, "MEDIA_TYPE_DENIED");
     }
     if (has_artifact_type(visit->input->txn, manifest)) {
         check_type(walk, walk->settings->artifact_types, manifest->record->artifact_type,
-                   "artifact type", "ARTIFACT_TYPE_DENIED");
+                   SAY_ARTIFACT_TYPE_DENIED, "ARTIFACT_TYPE_DENIED");
         check_disguise(walk, manifest->record);
     }
     walk->n_images += !manifest->is_index && !image_is_attestation(manifest);
@@ -326,14 +313,15 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
         check_root(visit->input, walk, manifest);
     }
     if (walk->settings->refuses_foreign_layers && manifest->has_external) {
-        refuse(walk, "FOREIGN_LAYER", "has a foreign layer, which is not in this registry",
-               "build it with all layers pushed here");
+        refuse(walk, "FOREIGN_LAYER", MESSAGE(SAY_FOREIGN_LAYER, GATE_IMAGE(walk->item)),
+               FIX_FOREIGN_LAYER);
     }
     if (walk->settings->max_layers > 0 && !manifest->is_index &&
         manifest->layers > walk->settings->max_layers) {
-        snprintf(text, sizeof text, "has %zu layers, at most %u are allowed", manifest->layers,
-                 (unsigned)walk->settings->max_layers);
-        refuse(walk, "TOO_MANY_LAYERS", text, "build it with fewer layers");
+        refuse(walk, "TOO_MANY_LAYERS",
+               MESSAGE(SAY_TOO_MANY_LAYERS, GATE_IMAGE(walk->item), manifest->layers,
+                       walk->settings->max_layers),
+               FIX_TOO_MANY_LAYERS);
     }
 }
 
@@ -351,15 +339,13 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 
         if (!image_walk(input->txn, item->source, &item->root, visit_manifest, &visit) ||
             (walk.n_images == 0 && walk.level >= LEVEL_8)) {
-            refuse(&walk, "IMAGE_INCOMPLETE", "is not there as a whole", "push it again");
+            refuse(&walk, "IMAGE_INCOMPLETE", MESSAGE(SAY_IMAGE_INCOMPLETE, GATE_IMAGE(item)),
+                   FIX_PUSH_AGAIN);
         }
         gate_blame(out, input->promotion, i);
     }
     if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "%zu %s of the shape that is wanted",
-                 input->promotion->n_items,
-                 gate_words(input->txn, input->promotion, input->promotion->n_items, "image is",
-                            "images are"));
+        gate_say(out, MESSAGE(SAY_SHAPES, input->promotion->n_items));
     }
 }
 
@@ -367,5 +353,8 @@ static const char *const members[] = {
     "mediaTypes",      "artifactTypes", "platforms", "topLevelOnly",
     "noForeignLayers", "maxLayers",     NULL};
 
-const struct gate_kind gate_kind_shape = {
-    .name = "shape", .members = members, .parse = parse, .decide = decide};
+const struct gate_kind gate_kind_shape = {.name = "shape",
+                                          .members = members,
+                                          .judges_each_image = true,
+                                          .parse = parse,
+                                          .decide = decide};

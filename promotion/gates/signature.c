@@ -12,8 +12,6 @@
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/replay.h"
 
-#include <stdio.h>
-
 /* "signature": the image is signed by at least min of the keys, each counted once. annotations:
  * required of the signature (cosign sign -a); format: the tool that made it. The promoted digest
  * must be signed, and with level all-platforms each image in it, too. */
@@ -101,15 +99,14 @@ static void check(struct evidence_case *one)
     evidence_cite(one);
     n = evidence_signers(one);
     if (n < one->rule->min) {
-        evidence_lacks(one,
-                       settings->annotations == NULL
-                           ? "a signature"
-                           : "a signature with the annotations that are wanted",
-                       "SIGNATURE_MISSING");
+        evidence_lacks(
+            one,
+            MESSAGE(settings->annotations == NULL ? SAY_A_SIGNATURE : SAY_AN_ANNOTATED_SIGNATURE),
+            "SIGNATURE_MISSING");
         return;
     }
-    snprintf(one->out->text, sizeof one->out->text, "%s is signed by %.*s%s", one->name,
-             BYTES_ARG(one->findings.facts[0].signer), n > 1 ? " and others" : "");
+    gate_say(one->out, MESSAGE(n > 1 ? SAY_SIGNED_BY_SEVERAL : SAY_SIGNED, EVIDENCE_NAME(one),
+                               one->findings.facts[0].signer));
 }
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
@@ -125,5 +122,6 @@ static const char *const members[] = {"keys",   "annotations",    "level",
 const struct gate_kind gate_kind_signature = {.name = "signature",
                                               .members = members,
                                               .is_about_evidence = true,
+                                              .judges_each_image = true,
                                               .parse = parse,
                                               .decide = decide};

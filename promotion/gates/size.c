@@ -11,8 +11,6 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/replay.h"
 
-#include <stdio.h>
-
 /* "size": no image or layer is too large, and no image has grown too much compared with the one
  * that the target's tag names now. An index is as large as its largest image, since a client pulls
  * only one. */
@@ -102,17 +100,10 @@ static void measure(void *data, const struct image_manifest *manifest)
     }
 }
 
-static void refuse(const struct promotion_item *item, const char *code, const char *what,
+static void refuse(const struct promotion_item *item, const char *code, enum message_code text,
                    uint64_t size, uint64_t max, struct gate_outcome *out)
 {
-    char is[BYTE_SIZE_TEXT_MAX], allowed[BYTE_SIZE_TEXT_MAX];
-
-    byte_size_format(size, is);
-    byte_size_format(max, allowed);
-    gate_refuse(out, GATE_FAIL, code);
-    snprintf(out->text, sizeof out->text, "%s of %.*s has %s, at most %s are allowed", what,
-             BYTES_ARG(item->source), is, allowed);
-    snprintf(out->next, sizeof out->next, "make it smaller, or raise the limit in the pipeline");
+    gate_fail(out, code, MESSAGE(text, GATE_IMAGE(item), size, max), MESSAGE(FIX_TOO_LARGE));
 }
 
 /* Compare with the image that each tag names now. */
@@ -135,7 +126,7 @@ static void check_growth(const struct gate_input *input, const struct promotion_
         }
         if (size > current.image &&
             (size - current.image) * 100 > current.image * settings->max_growth) {
-            refuse(item, "IMAGE_GREW", "the image", size,
+            refuse(item, "IMAGE_GREW", SAY_IMAGE_TOO_LARGE, size,
                    current.image + current.image * settings->max_growth / 100, out);
         }
     }
@@ -145,7 +136,6 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct size_settings *settings = input->gate->settings;
     struct largest all = {};
-    char image[BYTE_SIZE_TEXT_MAX], layer[BYTE_SIZE_TEXT_MAX];
     size_t i;
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
@@ -153,14 +143,14 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         struct largest largest = {};
 
         if (!image_walk(input->txn, item->source, &item->root, measure, &largest)) {
-            gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");
-            snprintf(out->text, sizeof out->text, "a part of the image of %.*s is not there",
-                     BYTES_ARG(item->source));
-            snprintf(out->next, sizeof out->next, "push it again");
+            gate_fail(out, "IMAGE_INCOMPLETE", MESSAGE(SAY_PART_MISSING, GATE_IMAGE(item)),
+                      MESSAGE(FIX_PUSH_AGAIN));
         } else if (settings->max_image > 0 && largest.image > settings->max_image) {
-            refuse(item, "IMAGE_TOO_LARGE", "the image", largest.image, settings->max_image, out);
+            refuse(item, "IMAGE_TOO_LARGE", SAY_IMAGE_TOO_LARGE, largest.image, settings->max_image,
+                   out);
         } else if (settings->max_layer > 0 && largest.layer > settings->max_layer) {
-            refuse(item, "LAYER_TOO_LARGE", "a layer", largest.layer, settings->max_layer, out);
+            refuse(item, "LAYER_TOO_LARGE", SAY_LAYER_TOO_LARGE, largest.layer, settings->max_layer,
+                   out);
         } else if (settings->max_growth != UINT64_MAX) {
             check_growth(input, item, largest.image, out);
         }
@@ -169,13 +159,14 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         gate_blame(out, input->promotion, i);
     }
     if (out->result == GATE_PASS) {
-        byte_size_format(all.image, image);
-        byte_size_format(all.layer, layer);
-        snprintf(out->text, sizeof out->text, "largest image %s, largest layer %s", image, layer);
+        gate_say(out, MESSAGE(SAY_SIZES, all.image, all.layer));
     }
 }
 
 static const char *const members[] = {"maxImage", "maxLayer", "maxGrowthVsCurrent", NULL};
 
-const struct gate_kind gate_kind_size = {
-    .name = "size", .members = members, .parse = parse, .decide = decide};
+const struct gate_kind gate_kind_size = {.name = "size",
+                                         .members = members,
+                                         .judges_each_image = true,
+                                         .parse = parse,
+                                         .decide = decide};

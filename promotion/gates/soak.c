@@ -110,7 +110,6 @@ static bool count_from_readmission(const struct gate_input *input, const struct 
                                    uint64_t *since_ms, struct gate_outcome *out)
 {
     struct withdrawal withdrawal;
-    char digest[DIGEST_TEXT_MAX];
 
     if (replays_below(input->txn, LEVEL_9) || !comes_from_source(input->promotion)) {
         return true;
@@ -122,12 +121,11 @@ static bool count_from_readmission(const struct gate_input *input, const struct 
     if (!withdrawal_is_in_force(&withdrawal)) {
         return true;
     }
-    digest_format(&item->root, digest);
     gate_refuse(out, GATE_FAIL, "SOAK_NOT_CURRENT");
     out->awaited_repository = change_head(repository);
-    snprintf(out->text, sizeof out->text,
-             BYTES_FMT "@%.19s %s %s, so its time there does not count", BYTES_ARG(item->source),
-             digest, presence_describe(presence_of_withdrawal(&withdrawal)), source->name);
+    gate_say(out, MESSAGE(SAY_SOAK_BROKEN, GATE_IMAGE(item), &item->root,
+                          MESSAGE(presence_describe(presence_of_withdrawal(&withdrawal)),
+                                  source->name)));
     presence_advise(input->txn, presence_of_withdrawal(&withdrawal), source, out->next,
                     sizeof out->next);
     return false;
@@ -162,28 +160,11 @@ static uint64_t further_source_since(const struct gate_input *input, const struc
     } else {
         gate_refuse(out, GATE_PENDING, "SOAK_TOO_SHORT");
         out->awaited_repository = change_head(buffer_view(&name));
-        snprintf(out->text, sizeof out->text,
-                 "the image of %.*s has no tag in stage %s, so its time there has not started",
-                 BYTES_ARG(item->source), source->name);
+        gate_say(out, MESSAGE(SAY_SOAK_NOT_BEGUN, GATE_IMAGE(item), source->name));
         presence_advise(input->txn, PRESENCE_NO_TAG, source, out->next, sizeof out->next);
     }
     buffer_release(&name);
     return since;
-}
-
-static void soak_fail(const struct promotion *promotion, const struct promotion_item *item,
-                      struct gate_outcome *out)
-{
-    char digest[DIGEST_TEXT_MAX];
-
-    digest_format(&item->root, digest);
-    gate_refuse(out, GATE_FAIL, "SOAK_NOT_CURRENT");
-    gate_is_about(out, promotion, item);
-    snprintf(out->text, sizeof out->text,
-             "no tag of %.*s names %.*s any more, so it is not in %.*s", BYTES_ARG(item->source),
-             19, digest, BYTES_ARG(promotion->from));
-    snprintf(out->next, sizeof out->next, "promote what is in %.*s now, or bring this back there",
-             BYTES_ARG(promotion->from));
 }
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
@@ -191,7 +172,6 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     const struct soak_settings *settings = input->gate->settings;
     const struct promotion *promotion = input->promotion;
     const struct promotion_item *youngest = NULL;
-    char soaked[DURATION_TEXT_MAX], wanted[DURATION_TEXT_MAX], rest[DURATION_TEXT_MAX];
     struct bytes stage = promotion->from;
     uint64_t newest = 0, age;
     size_t i;
@@ -201,7 +181,10 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         uint64_t since = residence_since(input->txn, item->source, &item->root);
 
         if (since == UINT64_MAX) {
-            soak_fail(promotion, item, out);
+            gate_fail(out, "SOAK_NOT_CURRENT",
+                      MESSAGE(SAY_SOAK_UNTAGGED, item->source, &item->root, promotion->from),
+                      MESSAGE(FIX_SOAK_UNTAGGED, promotion->from));
+            gate_is_about(out, promotion, item);
             return;
         }
         since = catalog_in_stage_since(input->txn, item->source, since);
@@ -232,15 +215,11 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     CHECK(youngest != NULL);
     gate_is_about(out, promotion, youngest);
     age = stamp_age(input->txn, newest, input->now_ms);
-    duration_format(age, soaked);
-    duration_format(settings->min_ms, wanted);
-    snprintf(out->text, sizeof out->text, "%.*s is in %.*s for %s, of %s wanted",
-             BYTES_ARG(youngest->source), BYTES_ARG(stage), soaked, wanted);
+    gate_say(out, MESSAGE(SAY_SOAKED, GATE_IMAGE(youngest), stage, age, settings->min_ms));
     if (age < settings->min_ms) {
-        duration_format(settings->min_ms - age, rest);
         gate_refuse(out, GATE_PENDING, "SOAK_TOO_SHORT");
         out->ready_ms = stamp_time(input->txn, newest) + settings->min_ms;
-        snprintf(out->next, sizeof out->next, "wait %s more; nothing else to do", rest);
+        gate_advise(out, MESSAGE(FIX_WAIT, settings->min_ms - age));
     }
 }
 
@@ -266,6 +245,7 @@ static const char *const members[] = {"min", "basis", NULL};
 const struct gate_kind gate_kind_soak = {.name = "soak",
                                          .members = members,
                                          .is_about_newness = true,
+                                         .judges_each_image = true,
                                          .parse = parse,
                                          .decide = decide,
                                          .sum_up = sum_up};

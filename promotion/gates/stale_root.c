@@ -13,10 +13,6 @@
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
-#include <stdio.h>
-
-#define REMEDY "update trusted_root_file and apply the pipeline; the promotion then goes on"
-
 /* True if all evidence that counts came after the refused attachment. Otherwise, the results of a
  * CA that was removed on purpose would block the image for good. */
 static bool is_superseded(const struct evidence_case *one, const struct finding_refusal *refusal)
@@ -61,26 +57,24 @@ static const struct finding_refusal *find_unknown(const struct evidence_case *on
 void stale_root_check(struct evidence_case *one)
 {
     const struct finding_refusal *unknown;
-    bool is_named = one->is_lacking && refusal_is_of_stale_root(one->cause.why);
-    char digest[DIGEST_TEXT_MAX];
+    bool is_named = one->is_lacking && refusal_is_of_stale_root(one->cause.refusal);
 
     if (one->findings.n_refusals == 0 || replays_below(one->input->txn, LEVEL_11)) {
         return;
     }
     if (is_named) {
-        snprintf(one->out->next, sizeof one->out->next, REMEDY);
+        gate_advise(one->out, MESSAGE(FIX_ROOT_OUTDATED));
     }
     /* No statement can take a signature back. */
     unknown = one->rule->wants_signatures ? NULL : find_unknown(one);
     if (unknown == NULL) {
         return;
     }
-    if (!is_named && (one->is_lacking || gate_result_passes(one->out->result))) {
-        digest_format(&unknown->evidence, digest);
-        evidence_fail(one, "TRUSTED_ROOT_OUTDATED", REMEDY,
-                      "%.19s may have a newer result, but cannot be verified: " BYTES_FMT, digest,
-                      BYTES_ARG(unknown->text));
+    if (!is_named && (one->is_lacking || one->is_unfit || gate_result_passes(one->out->result))) {
+        evidence_fail(one, "TRUSTED_ROOT_OUTDATED",
+                      MESSAGE(SAY_ROOT_OUTDATED, &unknown->evidence, unknown->text),
+                      MESSAGE(FIX_ROOT_OUTDATED));
     }
     /* It counts against the image, so that the rest of an index cannot answer in its place. */
-    one->is_lacking = one->is_bare = false;
+    one->is_lacking = one->is_bare = one->is_unfit = false;
 }

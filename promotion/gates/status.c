@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "promotion/gates/failures.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gate_kinds.h"
@@ -14,14 +15,21 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/reporters.h"
+#include "promotion/policy/repository_map.h"
+#include "promotion/policy/stage_sources.h"
+#include "promotion/record/image_walk.h"
 #include "promotion/record/kept_checks.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/result_scope.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/level.h"
+#include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
@@ -30,14 +38,20 @@
 
 /* "status": checks reported about the image's digest, by the reporters that the policy trusts. Of
  * several trusted reports for one context the newest counts: a later failure revokes an earlier
- * success. A success counts as long as the account that reported it exists. */
+ * success. A success counts as long as the account that reported it exists.
+ *
+ * From LEVEL_12 on, an index also needs the newest report of each of its images, if there is one,
+ * to be a success. And if several stages require a check, each takes only a success from its source
+ * stage. */
 
 constexpr int CONTEXTS_MAX = 16;
+constexpr int PLATFORM_SIZE = 128;
 
 struct wanted_context {
     const char *name;
     const json_t *reporters; /* List of names, or one name. */
     uint64_t max_age_ms;     /* 0: any. */
+    bool is_per_stage;       /* Several stages require it, and "anyStage" is not set. */
 };
 
 struct status_settings {
@@ -71,10 +85,12 @@ static enum error parse_reporters(const json_t *object, const char *place,
 }
 
 static enum error parse_context(const struct gate_document *document, size_t number,
-                                struct wanted_context *out, struct reason *why)
+                                struct gate *gate, struct wanted_context *out, struct reason *why)
 {
-    static const char *const allowed[] = {"name", "reporter", "reporters", "maxAge", NULL};
+    static const char *const allowed[] = {"name",   "reporter", "reporters",
+                                          "maxAge", "anyStage", NULL};
     const json_t *object = json_array_get(json_object_get(document->object, "contexts"), number);
+    bool takes_any_stage = false;
     char place[300];
     enum error error;
 
@@ -90,6 +106,12 @@ static enum error parse_context(const struct gate_document *document, size_t num
         return fail(why, ERROR_INVALID, "%s: name must be letters, digits and \"._-/ \"", place);
     }
     error = parse_reporters(object, place, out, why);
+    if (error == OK && json_object_get(object, "anyStage") != NULL) {
+        gate->level = LEVEL_12;
+        error = document_bool(object, place, "anyStage", &takes_any_stage, why);
+    }
+    out->is_per_stage = !takes_any_stage &&
+                        reporters_check_is_repeated(document->pipeline, bytes_of_string(out->name));
     if (error == OK) {
         error = pipeline_duration(document->level, object, place, "maxAge", &out->max_age_ms, why);
     }
@@ -110,7 +132,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
                     document->place, CONTEXTS_MAX);
     }
     for (; settings->n < json_array_size(list) && error == OK; settings->n++) {
-        error = parse_context(document, settings->n, &settings->contexts[settings->n], why);
+        error = parse_context(document, settings->n, gate, &settings->contexts[settings->n], why);
     }
     return error;
 }
@@ -119,6 +141,8 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
 struct report {
     bool is_found, is_fresh;
     struct status_record status;
+    struct digest digest;         /* What it is about, even if none was found. */
+    char platform[PLATFORM_SIZE]; /* "linux/arm64" for an image in the promoted index. */
 };
 
 /* True if an earlier document of the pipeline accepted the report when it was made. */
@@ -156,7 +180,44 @@ static bool counts(const struct gate_input *input, const struct wanted_context *
     if (status->state != STATUS_SUCCESS && !replays_below(input->txn, LEVEL_9)) {
         return is_trusted || was_trusted(input, status);
     }
-    return is_trusted && has_reporter(input->txn, status);
+    return is_trusted && has_reporter(input->txn, status) &&
+           !place_is_vacant(input->txn, input->promotion->pipeline, status->reporter);
+}
+
+static bool goes_by_stages(const struct gate_input *input, const struct wanted_context *wanted)
+{
+    return wanted->is_per_stage && input->stage->from != NULL &&
+           catalog_level(input->txn) >= LEVEL_12;
+}
+
+/* The gate's source stage in which the report was made; NULL: none. It goes by the repository's
+ * name at that time, since a rename into a stage tests nothing there. */
+static const struct stage *source_of(const struct gate_input *input,
+                                     const struct status_record *status)
+{
+    const struct stage *source;
+    struct bytes unused;
+
+    for (size_t i = 0; (source = stage_source_at(input->stage, i)) != NULL; i++) {
+        if (repository_pattern_match(&source->repos, status->scope.repository, &unused)) {
+            break;
+        }
+    }
+    return source;
+}
+
+/* A report from a source stage yields only to a later one from there. Any other also yields to one
+ * from its own stage, or else a job that runs again in dev would block prod for good. */
+static bool yields_to(const struct gate_input *input, const struct status_record *status,
+                      const struct status_record *later)
+{
+    const struct stage *source = source_of(input, status);
+    struct bytes a = status->scope.repository, b = later->scope.repository;
+
+    if (source != NULL || source_of(input, later) != NULL) {
+        return source == NULL || source == source_of(input, later);
+    }
+    return a.size == 0 || b.size == 0 ? a.size == b.size : catalog_same_stage(input->txn, a, b);
 }
 
 /* A report that came into the pipeline with its repository replaces only the reports of its own
@@ -172,7 +233,8 @@ static bool is_replaced(const struct gate_input *input, const struct digest *dig
     struct status_record later;
 
     STATUS_FOR_EACH (later, input->txn, digest) {
-        if (later.time_ms > status->time_ms && counts(input, wanted, &later)) {
+        if (later.time_ms > status->time_ms && counts(input, wanted, &later) &&
+            (!goes_by_stages(input, wanted) || yields_to(input, status, &later))) {
             struct digest id = result_scope_id(&later.scope);
 
             if (digest_equal(&id, &scope_id) ||
@@ -198,12 +260,17 @@ static bool outweighs(struct catalog_txn *txn, const struct status_record *a,
 static struct report find_report(const struct gate_input *input, const struct digest *digest,
                                  const struct wanted_context *wanted)
 {
-    struct report report = {.is_found = false};
+    struct report report = {.digest = *digest};
     uint64_t now_ms = input->now_ms;
     struct status_record status;
 
     STATUS_FOR_EACH (status, input->txn, digest) {
-        if (!counts(input, wanted, &status) || is_replaced(input, digest, wanted, &status) ||
+        bool is_success_elsewhere = status.state == STATUS_SUCCESS &&
+                                    goes_by_stages(input, wanted) &&
+                                    source_of(input, &status) == NULL;
+
+        if (is_success_elsewhere || !counts(input, wanted, &status) ||
+            is_replaced(input, digest, wanted, &status) ||
             (report.is_found && !outweighs(input->txn, &status, &report.status))) {
             continue;
         }
@@ -217,47 +284,148 @@ static struct report find_report(const struct gate_input *input, const struct di
     return report;
 }
 
+/* --- the images of an index ------------------------------------------------------------------- */
+
+/* How much a report speaks against its image. An image in an index needs none of its own, but one
+ * that is no success stays until it is replaced, however old it is. */
+static enum gate_result objection_of(const struct report *report)
+{
+    if (!report->is_found || report->status.state == STATUS_SUCCESS) {
+        return GATE_PASS;
+    }
+    return report->status.state == STATUS_PENDING ? GATE_PENDING : GATE_FAIL;
+}
+
+/* The reports that decide the contexts of a gate for one promoted image. */
+struct reports {
+    const struct gate_input *input;
+    struct report list[CONTEXTS_MAX];
+};
+
+static void visit_part(void *data, const struct image_manifest *manifest)
+{
+    struct reports *reports = data;
+    const struct status_settings *settings = reports->input->gate->settings;
+
+    for (size_t i = 0; i < settings->n && !manifest->is_root; i++) {
+        struct report report =
+            find_report(reports->input, manifest->digest, &settings->contexts[i]);
+
+        if (objection_of(&report) > objection_of(&reports->list[i])) {
+            report.is_fresh = true;
+            snprintf(report.platform, sizeof report.platform, "%s", manifest->platform);
+            reports->list[i] = report;
+        }
+    }
+}
+
+static bool has_parts(struct catalog_txn *txn, const struct promotion_item *item)
+{
+    struct manifest_record root;
+    struct reference ref;
+
+    if (catalog_manifest(txn, item->source, &item->root, &root) != OK) {
+        return false;
+    }
+    REFERENCE_FOR_EACH (ref, &root) {
+        if (ref.kind == REFERENCE_MANIFEST) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns false if not all images of an index could be looked at. */
+static bool find_reports(const struct gate_input *input, const struct promotion_item *item,
+                         struct reports *out)
+{
+    const struct status_settings *settings = input->gate->settings;
+
+    out->input = input;
+    for (size_t i = 0; i < settings->n; i++) {
+        out->list[i] = find_report(input, &item->root, &settings->contexts[i]);
+    }
+    return catalog_level(input->txn) < LEVEL_12 || !has_parts(input->txn, item) ||
+           image_walk_present(input->txn, item->source, &item->root, visit_part, out);
+}
+
+/* --- deciding --------------------------------------------------------------------------------- */
+
 static_assert(GATE_CHECK_SIZE > STATUS_CONTEXT_MAX, "an outcome has room for the name of a check");
 
-static void decide_context(const struct gate_input *input, const struct promotion_item *item,
-                           const struct wanted_context *wanted, bool is_short,
+/* Append the repository in which a report counts. A report without one would count for all
+ * pipelines. The source of a rollback is in the gate's own stage. */
+static void name_repository(const struct gate_input *input, const struct promotion_item *item,
+                            const struct wanted_context *wanted, const struct report *report,
+                            struct buffer *out)
+{
+    if (goes_by_stages(input, wanted)) {
+        const struct stage *source = report->is_found ? source_of(input, &report->status) : NULL;
+        struct reason unused;
+
+        source = source != NULL ? source : input->stage->from;
+        if (repository_pattern_map(&input->stage->repos, &source->repos, item->target, out,
+                                   &unused) == OK) {
+            return;
+        }
+        buffer_clear(out);
+    }
+    buffer_append(out, replays_below(input->txn, LEVEL_9) ? BYTES_NONE : item->source);
+}
+
+static void ask_for_report(const struct gate_input *input, const struct promotion_item *item,
+                           const struct wanted_context *wanted, const struct report *report,
                            struct gate_outcome *out)
 {
-    struct report report = find_report(input, &item->root, wanted);
-    /* A report without a repository would count for all pipelines. */
-    struct bytes repository = replays_below(input->txn, LEVEL_9) ? BYTES_NONE : item->source;
     const char *first = json_is_string(wanted->reporters)
                             ? json_string_value(wanted->reporters)
                             : json_string_value(json_array_get(wanted->reporters, 0));
-    int width = gate_width(out, 64);
-    char text[DIGEST_TEXT_MAX];
+    struct buffer repository;
 
-    digest_format(&item->root, text);
-    if (report.is_found && report.is_fresh && report.status.state == STATUS_SUCCESS) {
+    if (place_is_vacant(input->txn, input->promotion->pipeline, bytes_of_string(first))) {
+        gate_advise(out, MESSAGE(FIX_REINSTATE_REPORTER, first));
+        return;
+    }
+    buffer_init(&repository, 2 * (size_t)NAME_MAX_SIZE);
+    name_repository(input, item, wanted, report, &repository);
+    gate_advise(out, MESSAGE(FIX_REPORT_CHECK, first, buffer_view(&repository), &report->digest,
+                             wanted->name));
+    buffer_release(&repository);
+}
+
+static void decide_context(const struct gate_input *input, const struct promotion_item *item,
+                           const struct wanted_context *wanted, const struct report *report,
+                           struct gate_outcome *out)
+{
+    const struct status_record *status = &report->status;
+    const bool is_of_part = !digest_equal(&report->digest, &item->root);
+    const struct message image =
+        is_of_part ? MESSAGE(SAY_MANIFEST, GATE_IMAGE(item), &report->digest, report->platform, "")
+                   : MESSAGE(SAY_CHECKED_IMAGE, GATE_IMAGE(item), &item->root);
+
+    if (report->is_found && report->is_fresh && status->state == STATUS_SUCCESS) {
         return;
     }
     snprintf(out->check, sizeof out->check, "%s", wanted->name);
-    snprintf(out->next, sizeof out->next,
-             "%.*s has to run: caisson status-check %.*s%s%.*s%s --context '%.*s' --state success",
-             width, first, BYTES_ARG(repository), repository.size > 0 ? "@" : "",
-             is_short ? 19 : (int)sizeof text, text, is_short ? "..." : "", width, wanted->name);
-    if (report.is_found && report.is_fresh && report.status.state != STATUS_PENDING) {
+    ask_for_report(input, item, wanted, report, out);
+    if (!report->is_found) {
+        gate_refuse(out, GATE_PENDING, "STATUS_MISSING");
+        gate_say(out, MESSAGE(SAY_CHECK_MISSING, wanted->name, image,
+                              goes_by_stages(input, wanted) ? input->stage->from->name : NULL));
+    } else if (!report->is_fresh || status->state == STATUS_PENDING) {
+        gate_refuse(out, GATE_PENDING, report->is_fresh ? "STATUS_PENDING" : "STATUS_OUTDATED");
+        gate_say(out, MESSAGE(report->is_fresh ? SAY_CHECK_RUNNING : SAY_CHECK_OUTDATED,
+                              wanted->name, image));
+    } else {
         gate_refuse(out, GATE_FAIL, "STATUS_FAILED");
-        snprintf(out->text, sizeof out->text, "check %.*s of %.19s said %s, by %.*s %.*s", width,
-                 wanted->name, text, status_state_name(report.status.state),
-                 BYTES_ARG(gate_quote(out, report.status.reporter, 64)),
-                 BYTES_ARG(gate_quote(out, report.status.url, 128)));
-        snprintf(out->next, sizeof out->next, "put right what the check found, and promote that");
-        return;
+        gate_say(out,
+                 MESSAGE(SAY_CHECK_FAILED, wanted->name, image, status_state_name(status->state),
+                         status->reporter, status->description, status->url));
+        /* The command stays for a platform: nobody would guess that one for the index does not
+         * help. */
+        gate_advise(out, is_of_part ? MESSAGE(FIX_PLATFORM_FAILED, message_quote(out->next))
+                                    : MESSAGE(FIX_CHECK_FAILED));
     }
-    gate_refuse(out, GATE_PENDING,
-                !report.is_found  ? "STATUS_MISSING"
-                : report.is_fresh ? "STATUS_PENDING"
-                                  : "STATUS_OUTDATED");
-    snprintf(out->text, sizeof out->text, "check %.*s of %.19s %s", width, wanted->name, text,
-             !report.is_found  ? "was not reported yet"
-             : report.is_fresh ? "is still running"
-                               : "was reported too long ago");
 }
 
 /* A job that tests one platform may report its digest. That report is valid, since the image can be
@@ -265,21 +433,16 @@ static void decide_context(const struct gate_input *input, const struct promotio
 static void hint_at_part(const struct gate_input *input, const struct promotion_item *item,
                          const struct wanted_context *wanted, struct gate_outcome *out)
 {
-    size_t used = strlen(out->text);
     struct manifest_record index;
-    char text[DIGEST_TEXT_MAX];
     struct reference ref;
 
-    if (out->is_abridged || strcmp(out->code, "STATUS_MISSING") != 0 ||
+    if (replays_below(input->txn, LEVEL_7) || strcmp(out->code, "STATUS_MISSING") != 0 ||
         catalog_manifest(input->txn, item->source, &item->root, &index) != OK) {
         return;
     }
     REFERENCE_FOR_EACH (ref, &index) {
         if (ref.kind == REFERENCE_MANIFEST && find_report(input, &ref.digest, wanted).is_found) {
-            digest_format(&ref.digest, text);
-            snprintf(out->text + used, sizeof out->text - used,
-                     "; the report about %.19s is about one image in it, not about the index",
-                     text);
+            gate_say_more(out, MESSAGE(SAY_CHECK_OF_PART, &ref.digest));
             return;
         }
     }
@@ -288,39 +451,46 @@ static void hint_at_part(const struct gate_input *input, const struct promotion_
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct status_settings *settings = input->gate->settings;
-    bool is_short = !gate_has_new_texts(input->txn, input->promotion);
+    struct reports reports;
     size_t i, k;
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
+        const struct promotion_item *item = &input->promotion->items[i];
+
+        if (!find_reports(input, item, &reports)) {
+            gate_fail_incomplete(out, item);
+        }
         for (k = 0; k < settings->n && out->result == GATE_PASS; k++) {
-            decide_context(input, &input->promotion->items[i], &settings->contexts[k], is_short,
-                           out);
-            hint_at_part(input, &input->promotion->items[i], &settings->contexts[k], out);
+            decide_context(input, item, &settings->contexts[k], &reports.list[k], out);
+            hint_at_part(input, item, &settings->contexts[k], out);
         }
         gate_blame(out, input->promotion, i);
     }
     if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "%zu %s good", settings->n,
-                 gate_words(input->txn, input->promotion, settings->n, "check is", "checks are"));
+        gate_say(out, MESSAGE(SAY_CHECKS_PASSED, settings->n));
     }
 }
 
-static void list_steps(const struct gate_input *input, json_t *steps)
+static void list_failures(const struct gate_input *input, const struct failure_visitor *visitor)
 {
     const struct status_settings *settings = input->gate->settings;
-    size_t i, k;
+    const struct promotion_item *item = &input->promotion->items[0];
+    struct reports reports;
 
-    for (i = 0; i < input->promotion->n_items; i++) {
-        const struct promotion_item *item = &input->promotion->items[i];
+    if (!find_reports(input, item, &reports)) {
+        struct gate_outcome one = {};
 
-        for (k = 0; k < settings->n; k++) {
-            struct gate_outcome one = {.result = GATE_PASS};
+        gate_fail_incomplete(&one, item);
+        visitor->visit(visitor->data, &one);
+        return;
+    }
+    for (size_t i = 0; i < settings->n; i++) {
+        struct gate_outcome one = {.result = GATE_PASS, .code = ""};
 
-            decide_context(input, item, &settings->contexts[k], false, &one);
-            if (one.result != GATE_PASS) {
-                json_array_append_new(steps, json_sprintf("%.*s: %s; %s", BYTES_ARG(item->source),
-                                                          one.text, one.next));
-            }
+        decide_context(input, item, &settings->contexts[i], &reports.list[i], &one);
+        hint_at_part(input, item, &settings->contexts[i], &one);
+        if (one.result != GATE_PASS) {
+            visitor->visit(visitor->data, &one);
         }
     }
 }
@@ -332,18 +502,24 @@ struct keeping {
     bool is_cut;
 };
 
-static void keep_item(struct keeping *keeping, const struct status_settings *settings,
-                      const struct digest *digest)
+/* If the report for a platform decided, it is kept as that of the index. */
+static void keep_item(struct keeping *keeping, const struct gate *gate,
+                      const struct promotion_item *item)
 {
+    const struct status_settings *settings = gate->settings;
+    struct reports reports;
+
+    keeping->input.gate = gate;
+    (void)find_reports(&keeping->input, item, &reports);
     if (keeping->checks == NULL) {
         keeping->checks = memory_alloc_array(KEPT_CHECKS_MAX, sizeof *keeping->checks);
     }
     for (size_t i = 0; i < settings->n && !keeping->is_cut; i++) {
-        struct report report = find_report(&keeping->input, digest, &settings->contexts[i]);
+        const struct report report = reports.list[i];
 
         keeping->is_cut = report.is_found && keeping->n == KEPT_CHECKS_MAX;
         if (report.is_found && !keeping->is_cut) {
-            keeping->checks[keeping->n++] = (struct kept_check){*digest, report.status};
+            keeping->checks[keeping->n++] = (struct kept_check){item->root, report.status};
         }
     }
 }
@@ -357,7 +533,7 @@ static void keep_gate(struct keeping *keeping, const struct gate *gate)
     }
     for (size_t i = 0; i < promotion->n_items && gate->kind == &gate_kind_status; i++) {
         if (scope_has_item(keeping->input.txn, gate, &promotion->items[i])) {
-            keep_item(keeping, gate->settings, &promotion->items[i].root);
+            keep_item(keeping, gate, &promotion->items[i]);
         }
     }
 }
@@ -365,10 +541,11 @@ static void keep_gate(struct keeping *keeping, const struct gate *gate)
 void status_keep_checks(struct catalog_txn *txn, const struct stage *stage,
                         const struct promotion *promotion, uint64_t now_ms)
 {
-    struct keeping keeping = {.input = {.txn = txn, .promotion = promotion, .now_ms = now_ms}};
+    struct keeping keeping = {
+        .input = {.txn = txn, .stage = stage, .promotion = promotion, .now_ms = now_ms}};
 
     for (size_t i = 0; i < stage->n_gates && !replays_below(txn, LEVEL_9); i++) {
-        if (gate_applies(stage, &stage->gates[i], promotion)) {
+        if (gate_applies(txn, stage, &stage->gates[i], promotion)) {
             keep_gate(&keeping, &stage->gates[i]);
         }
     }
@@ -412,7 +589,8 @@ static const char *const members[] = {"contexts", NULL};
 
 const struct gate_kind gate_kind_status = {.name = "status",
                                            .members = members,
+                                           .judges_each_image = true,
                                            .parse = parse,
                                            .decide = decide,
-                                           .list_steps = list_steps,
+                                           .list_failures = list_failures,
                                            .lacks_people = lacks_people};

@@ -8,12 +8,12 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/policy/stage_tags.h"
+#include "promotion/record/item_tags.h"
+#include "promotion/record/notes.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/replay.h"
-
-#include <stdio.h>
 
 /* "version": a new version tag must be later than every version in the target repository; setting a
  * tag again to the image that it already names is allowed while that release is current. Other tags
@@ -24,8 +24,6 @@
  * which have the same major number, or the same major and minor numbers. */
 
 constexpr unsigned SCHEME_ANY = 2; /* After those of enum version_scheme. */
-#define ADVICE "promote under a later version, or roll back if the older image is wanted"
-
 struct version_settings {
     size_t scheme;
     size_t line_parts; /* How many leading numbers name a release line; 0: there are no lines. */
@@ -119,11 +117,9 @@ static void decide_repeated(const struct gate_input *input, const struct promoti
     state = releases_state_of(&releases, &item->root);
     releases_close(&releases);
     if (state != RELEASE_CURRENT) {
-        gate_refuse(out, GATE_FAIL, "VERSION_NOT_LATER");
-        snprintf(out->text, sizeof out->text,
-                 BYTES_FMT " already had version " BYTES_FMT ", and that release was %s",
-                 BYTES_ARG(item->target), BYTES_ARG(tag), release_state_name(state));
-        snprintf(out->next, sizeof out->next, "%s", ADVICE);
+        gate_fail(out, "VERSION_NOT_LATER",
+                  MESSAGE(SAY_VERSION_REPEATED, item->target, tag, release_state_name(state)),
+                  MESSAGE(FIX_VERSION_NOT_LATER));
     }
 }
 
@@ -141,10 +137,9 @@ static void decide_tag(const struct gate_input *input, const struct promotion_it
     }
     latest = find_latest(input, item->target, tag, &highest);
     if (latest.size > 0 && version_compare(version, &highest) <= 0) {
-        gate_refuse(out, GATE_FAIL, "VERSION_NOT_LATER");
-        snprintf(out->text, sizeof out->text, "%.*s has version %.*s already, %.*s is not later",
-                 BYTES_ARG(item->target), BYTES_ARG(latest), BYTES_ARG(tag));
-        snprintf(out->next, sizeof out->next, "%s", ADVICE);
+        gate_fail(out, "VERSION_NOT_LATER",
+                  MESSAGE(SAY_VERSION_NOT_LATER, item->target, latest, tag),
+                  MESSAGE(FIX_VERSION_NOT_LATER));
     }
 }
 
@@ -182,12 +177,32 @@ static void decide_item(const struct gate_input *input, const struct promotion_i
         }
     }
     if (surest == 0) {
-        gate_refuse(out, GATE_FAIL, "VERSION_MISSING");
-        snprintf(out->text, sizeof out->text, "no tag that %.*s would get is a version",
-                 BYTES_ARG(item->target));
-        snprintf(out->next, sizeof out->next, "promote with --tag and a version, such as %s",
-                 settings->scheme == VERSION_NUMBERS ? "2026.11.1" : "1.4.2");
+        gate_fail(out, "VERSION_MISSING", MESSAGE(SAY_VERSION_MISSING, item->target),
+                  MESSAGE(FIX_VERSION_MISSING,
+                          settings->scheme == VERSION_NUMBERS ? "2026.11.1" : "1.4.2"));
     }
+}
+
+/* A tag such as "latest" may follow its image in an automatic promotion of its own. It is judged
+ * with the version that the stage has already accepted for that image. */
+static struct promotion_item with_accepted_names(const struct gate_input *input,
+                                                 const struct promotion_item *item)
+{
+    struct promotion_item named = *item;
+
+    WORD_FOR_EACH (note, item->notes) {
+        struct bytes tag = word_unmarked(note);
+
+        if (note.data[0] == NOTE_NAME && promotion_is(input->promotion, KIND_AUTOMATIC) &&
+            item_tag(item, tag) == NULL) {
+            const struct digest now = item_tag_now(input->txn, item, tag);
+
+            if (digest_equal(&now, &item->root)) {
+                (void)item_add_tag(&named, &(struct promotion_tag){tag, now});
+            }
+        }
+    }
+    return named;
 }
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
@@ -196,13 +211,14 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     size_t i;
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
-        decide_item(input, &input->promotion->items[i], out);
+        const struct promotion_item item = with_accepted_names(input, &input->promotion->items[i]);
+
+        decide_item(input, &item, out);
         gate_blame(out, input->promotion, i);
     }
     if (out->result == GATE_PASS) {
-        snprintf(out->text, sizeof out->text, "%s",
-                 settings->line_parts > 0 ? "every version is the latest in its release line"
-                                          : "every version is later than what is there");
+        gate_say(out, MESSAGE(settings->line_parts > 0 ? SAY_VERSIONS_LATEST_IN_LINE
+                                                       : SAY_VERSIONS_LATER));
     }
 }
 
@@ -211,5 +227,6 @@ static const char *const members[] = {"scheme", "line", NULL};
 const struct gate_kind gate_kind_version = {.name = "version",
                                             .members = members,
                                             .is_about_newness = true,
+                                            .judges_each_image = true,
                                             .parse = parse,
                                             .decide = decide};

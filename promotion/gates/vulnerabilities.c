@@ -6,16 +6,17 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/text/duration.h"
 #include "base/text/wildcard.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
+#include "promotion/evidence/report.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/fact_summary.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/refused_reports.h"
 #include "promotion/gates/registry_scans.h"
 #include "promotion/gates/scan_evidence.h"
 #include "promotion/gates/scan_incomplete.h"
@@ -26,6 +27,7 @@
 #include "promotion/record/findings.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -35,10 +37,10 @@
  * (maxFixable, maxUnfixable: of those with and without a fix), and none of deny. An entry in ignore
  * excludes one, with a reason and until a set time. An image without a scan does not pass.
  *
- * The newest report of each scanner and signer counts, and all of these must pass. scannedWithin
- * excludes older reports; dbMaxAge refuses a report made with an older database. OpenVEX statements
- * by the signers of vex excuse vulnerabilities that do not affect the image. A report that says it
- * is incomplete passes only with allowIncomplete.
+ * The newest report of each scanner and signer counts, and all of these must pass. One that is
+ * older than scannedWithin cannot pass an image, but can still stop it; dbMaxAge refuses a report
+ * made with an older database. OpenVEX statements by the signers of vex excuse vulnerabilities that
+ * do not affect the image. A report that says it is incomplete passes only with allowIncomplete.
  *
  * The results of the registry's own scanners count beside these reports: see registry_scans.h. */
 
@@ -118,7 +120,7 @@ static bool is_recent(const struct evidence_case *one, const struct evidence_fac
 {
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
 
-    return evidence_is_recent(one, fact, settings->scanned_within_ms);
+    return evidence_is_recent(one, fact, vulnerabilities_scan_age(one->input->txn, settings));
 }
 
 /* The source is the scanner's URI without its version. */
@@ -208,7 +210,6 @@ static void check_database(struct evidence_case *one, const struct evidence_fact
 {
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
     const char *text = json_member_string(details, "dbTime");
-    char limit[DURATION_TEXT_MAX];
     uint64_t time_ms = 0;
 
     if (settings->db_max_age_ms == 0 ||
@@ -217,20 +218,63 @@ static void check_database(struct evidence_case *one, const struct evidence_fact
              evidence_credible_time(one, fact, time_ms) + settings->db_max_age_ms)) {
         return;
     }
-    duration_format(settings->db_max_age_ms, limit);
     if (text == NULL && is_current(one)) {
         evidence_fail(one, "SCAN_DATABASE_OLD",
-                      "write the time into scanner.db.lastUpdate before you sign the report: Grype "
-                      "tells it, Trivy only by `trivy version`",
-                      "the report does not say how old the scanner's database is; at most %s is "
-                      "fresh",
-                      limit);
+                      MESSAGE(SAY_DATABASE_UNDATED, settings->db_max_age_ms),
+                      MESSAGE(FIX_DATABASE_UNDATED));
         return;
     }
     evidence_fail(one, "SCAN_DATABASE_OLD",
-                  "update the scanner's database, scan again, and attach that",
-                  "the scanner's database is of %s, at most %s old is fresh",
-                  text != NULL ? text : "a time that the report does not say", limit);
+                  MESSAGE(SAY_DATABASE_OLD,
+                          text != NULL ? MESSAGE(SAY_QUOTE, text) : MESSAGE(SAY_UNSTATED_TIME),
+                          settings->db_max_age_ms),
+                  MESSAGE(FIX_DATABASE_OLD));
+}
+
+/* Without dbMaxAge, a report need not tell the time of its database, since most do not. But one
+ * that does must not rest on knowledge that was outdated when it was made. */
+static void check_stated_database(struct evidence_case *one, const struct evidence_fact *fact,
+                                  const json_t *details)
+{
+    const struct vulnerabilities_settings *settings = one->input->gate->settings;
+    uint64_t database_ms, scanned_ms;
+
+    if (settings->states_db_max_age || catalog_level(one->input->txn) < LEVEL_12 ||
+        clock_parse(json_member_bytes(details, "dbTime"), &database_ms) != OK) {
+        return;
+    }
+    scanned_ms = clock_parse(json_member_bytes(details, "time"), &scanned_ms) == OK
+                     ? evidence_credible_time(one, fact, scanned_ms)
+                     : evidence_pushed_time(one, fact);
+    if (scanned_ms > database_ms + SCAN_VALID_MS) {
+        evidence_fail(
+            one, "SCAN_DATABASE_OLD",
+            MESSAGE(SAY_DATABASE_WAS_OLD, json_member_string(details, "dbTime"), SCAN_VALID_MS),
+            MESSAGE(FIX_DATABASE_OLD));
+    }
+}
+
+/* An unreadable time could hide a database of any age. Returns false if it fails the gate. */
+static bool check_readable_database(struct evidence_case *one, const json_t *details)
+{
+    const struct vulnerabilities_settings *settings = one->input->gate->settings;
+    bool is_unlimited = settings->states_db_max_age && settings->db_max_age_ms == 0;
+
+    if (is_unlimited || catalog_level(one->input->txn) < LEVEL_12 ||
+        !bytes_equal_string(json_member_bytes(details, "dbTime"), REPORT_TIME_UNREADABLE)) {
+        return true;
+    }
+    evidence_fail(one, "SCAN_DATABASE_OLD", MESSAGE(SAY_DATABASE_UNREADABLE),
+                  MESSAGE(FIX_DATABASE_UNREADABLE));
+    return false;
+}
+
+/* Tell a user whose image was stopped why an OpenVEX document did not help. */
+static void explain_vex(struct evidence_case *one)
+{
+    if (one->out->result != GATE_PASS) {
+        message_append_written(one->out->next, sizeof one->out->next, vex_why(asked_of(one)->vex));
+    }
 }
 
 /* A deleted report still counts if it is bad. */
@@ -239,18 +283,49 @@ static void judge_withdrawn(struct evidence_case *one, const struct evidence_fac
     scan_judge(one, fact, asked_of(one)->vex);
 }
 
+/* A finding does not end because its report gets old. Otherwise another signer's clean report would
+ * pass the image a week later. Returns false if the gate does not pass. */
+static bool judge_outdated(struct evidence_case *one)
+{
+    for (size_t i = 0; i < one->findings.n_facts && one->out->result == GATE_PASS; i++) {
+        if (!is_recent(one, &one->findings.facts[i])) {
+            scan_judge(one, &one->findings.facts[i], asked_of(one)->vex);
+        }
+    }
+    return one->out->result == GATE_PASS;
+}
+
+/* Leave the reports that are recent enough to pass the image. Returns false if a report that is
+ * outdated or deleted stops it. */
+static bool keep_recent(struct evidence_case *one)
+{
+    bool do_findings_last = catalog_level(one->input->txn) >= LEVEL_12;
+    bool is_stopped = do_findings_last &&
+                      !(judge_outdated(one) && evidence_none_withdrawn(one, judge_withdrawn));
+
+    if (is_stopped) {
+        explain_vex(one);
+    }
+    evidence_keep(one, is_recent);
+    for (size_t i = 0; i < one->findings.n_facts; i++) {
+        scan_evidence_add_report(one, &one->findings.facts[i]);
+    }
+    return do_findings_last ? !is_stopped : evidence_none_withdrawn(one, judge_withdrawn);
+}
+
 static void check_reports(struct evidence_case *one)
 {
     struct vex *vex = asked_of(one)->vex;
-    size_t i, used;
+    size_t i;
 
     for (i = 0; i < one->findings.n_facts && one->out->result == GATE_PASS; i++) {
         const struct evidence_fact *fact = &one->findings.facts[i];
         json_t *details = fact_summary(one, fact);
         struct refused_gaps refused;
 
-        if (details != NULL) {
+        if (details != NULL && check_readable_database(one, details)) {
             check_database(one, fact, details);
+            check_stated_database(one, fact, details);
         }
         scan_incomplete_find(one->input, details, false, &refused);
         json_decref(details);
@@ -261,17 +336,15 @@ static void check_reports(struct evidence_case *one)
             scan_incomplete_fail(one, fact->signer, &refused);
         }
     }
-    used = strlen(one->out->next);
-    if (one->out->result != GATE_PASS && *vex_why(vex) != '\0') {
-        snprintf(one->out->next + used, sizeof one->out->next - used, "; %s", vex_why(vex));
-    }
+    explain_vex(one);
 }
 
 /* Evidence that was found in place of a report that counts. */
 struct instead {
     char nothing[80]; /* A scanner looked at nothing. */
-    /* A statement of another type, by a signer who may make reports. */
-    char other[EVIDENCE_PREDICATE_MAX + 128];
+    /* A message about a statement of another type, by a signer who may make reports. */
+    char other[GATE_NEXT_SIZE];
+    bool is_undated; /* A report states a time that cannot be read. */
 };
 
 static void find_instead(const struct evidence_case *one, struct instead *out)
@@ -281,7 +354,7 @@ static void find_instead(const struct evidence_case *one, struct instead *out)
         .subject = one->subject,
         .signers = settings->rule.is_any_signer ? NULL : settings->rule.signers};
 
-    *out = (struct instead){"", ""};
+    *out = (struct instead){"", "", false};
     for (size_t i = 0; i < one->findings.n_facts && is_current(one); i++) {
         const struct evidence_fact *fact = &one->findings.facts[i];
         const char *nothing, *found;
@@ -294,19 +367,19 @@ static void find_instead(const struct evidence_case *one, struct instead *out)
         details = fact_summary(one, fact);
         nothing = json_member_string(details, "nothing");
         found = json_member_string(details, "found");
+        out->is_undated |= is_scan(one, fact) && evidence_is_undated(one, details);
         if (nothing != NULL && is_scan(one, fact)) {
             snprintf(out->nothing, sizeof out->nothing, "%s", nothing);
         } else if (found != NULL) {
-            snprintf(out->other, sizeof out->other,
-                     "; %.60s does not count as a statement of type %.*s", found,
-                     BYTES_ARG(gate_quote(one->out, fact->predicate_type, 120)));
+            message_write(out->other, sizeof out->other,
+                          MESSAGE(SAY_OTHER_STATEMENT, found, fact->predicate_type));
         }
         json_decref(details);
     }
 }
 
 /* `oras attach` and plugins of scanners attach unsigned reports of these types. */
-static void name_unsigned(const struct evidence_case *one, char *text, size_t size)
+static void name_unsigned(const struct evidence_case *one)
 {
     static const char *const words[] = {"sarif", "trivy", "grype", "snyk", "scan"};
     const struct findings *findings = &one->findings;
@@ -321,8 +394,7 @@ static void name_unsigned(const struct evidence_case *one, char *text, size_t si
             if (record.artifact_type.size > 0 &&
                 memmem(record.artifact_type.data, record.artifact_type.size, words[k],
                        strlen(words[k])) != NULL) {
-                snprintf(text, size, "; the attached %.*s does not count: nobody signed it",
-                         BYTES_ARG(gate_quote(one->out, record.artifact_type, 100)));
+                gate_say_more(one->out, MESSAGE(SAY_REPORT_UNSIGNED, record.artifact_type));
                 return;
             }
         }
@@ -332,30 +404,23 @@ static void name_unsigned(const struct evidence_case *one, char *text, size_t si
 static void fail_empty(struct evidence_case *one, const char *nothing)
 {
     one->is_lacking = one->is_bare = true;
-    evidence_fail(
-        one, "SCAN_EMPTY",
-        one->is_never_excused
-            ? "scan it with a tool that knows what is in it"
-            : "scan it with a tool that knows what is in it, or let onMissing pass such images",
-        "%s, so its report says nothing", nothing);
+    evidence_fail(one, "SCAN_EMPTY", MESSAGE(SAY_REPORT_EMPTY, nothing),
+                  MESSAGE(one->is_never_excused ? FIX_OTHER_TOOL : FIX_OTHER_TOOL_OR_PASS));
     evidence_excuse_missing(one);
 }
 
 /* Too few people signed reports that count. */
 static void fail_missing(struct evidence_case *one, const struct instead *instead)
 {
-    size_t used;
-
     if (instead->nothing[0] != '\0' && one->findings.n_facts == 0) {
         fail_empty(one, instead->nothing);
         return;
     }
-    evidence_lacks(one, "a scan report", "SCAN_MISSING");
-    used = strlen(one->out->text);
+    evidence_lacks(one, MESSAGE(SAY_A_SCAN_REPORT), "SCAN_MISSING");
     if (instead->other[0] != '\0') {
-        snprintf(one->out->text + used, sizeof one->out->text - used, "%s", instead->other);
+        message_append_written(one->out->text, sizeof one->out->text, instead->other);
     } else if (is_current(one) && one->findings.n_refusals == 0) {
-        name_unsigned(one, one->out->text + used, sizeof one->out->text - used);
+        name_unsigned(one);
     }
 }
 
@@ -365,12 +430,13 @@ static void fail_lacking(struct evidence_case *one, const struct registry_tally 
                          const struct instead *instead, bool is_scanned)
 {
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
-    char limit[DURATION_TEXT_MAX];
 
-    if (is_scanned && one->findings.n_facts == 0) {
-        duration_format(settings->scanned_within_ms, limit);
-        evidence_fail(one, "SCAN_OUTDATED", "scan it again, and attach the new report",
-                      "it was scanned longer ago than %s", limit);
+    if (is_scanned && one->findings.n_facts == 0 && instead->is_undated) {
+        evidence_fail(one, "SCAN_OUTDATED", MESSAGE(SAY_SCAN_UNDATED), MESSAGE(FIX_SCAN_UNDATED));
+    } else if (is_scanned && one->findings.n_facts == 0) {
+        evidence_fail(one, "SCAN_OUTDATED",
+                      MESSAGE(SAY_SCAN_OLD, vulnerabilities_scan_age(one->input->txn, settings)),
+                      MESSAGE(FIX_SCAN_OLD));
     } else if (!registry_scans_lack(one, registry)) {
         fail_missing(one, instead);
         registry_scans_add_note(one, registry);
@@ -387,7 +453,23 @@ static bool is_held_by_scanner(const struct evidence_case *one,
            (registry->n_awaited > 0 || registry->refused.gaps != 0);
 }
 
-static void check(struct evidence_case *one)
+/* From LEVEL_12 on, the findings in too few reports count. Their lack alone does not block an index
+ * that has its own, and neither does their age, unless a scanner of the registry is asked. */
+static void judge_too_few(struct evidence_case *one)
+{
+    const struct vulnerabilities_settings *settings = one->input->gate->settings;
+
+    if (catalog_level(one->input->txn) < LEVEL_12) {
+        return;
+    }
+    for (size_t i = 0; i < one->findings.n_facts && one->out->result == GATE_PASS; i++) {
+        scan_judge(one, &one->findings.facts[i], asked_of(one)->vex);
+    }
+    explain_vex(one);
+    one->is_unfit = one->out->result == GATE_PASS && settings->n_registry == 0;
+}
+
+static void check_all_sources(struct evidence_case *one)
 {
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
     struct registry_tally registry;
@@ -404,17 +486,16 @@ static void check(struct evidence_case *one)
     evidence_keep_newest(one, is_report, is_current(one) ? scanner_and_signer_of : scanner_of);
     evidence_cite(one);
     is_scanned = one->findings.n_facts > 0;
-    evidence_keep(one, is_recent);
-    for (size_t i = 0; i < one->findings.n_facts; i++) {
-        scan_evidence_add_report(one, &one->findings.facts[i]);
-    }
-    if (!evidence_none_withdrawn(one, judge_withdrawn)) {
+    if (!keep_recent(one)) {
         return;
     }
     registry_scans_judge(one, asked_of(one)->vex, &registry);
     is_enough = evidence_signers(one) + registry.n_counted + registry.n_awaited >= one->rule->min;
     if (one->out->result == GATE_PASS && !is_enough && !is_held_by_scanner(one, &registry)) {
-        fail_lacking(one, &registry, &instead, is_scanned);
+        judge_too_few(one);
+        if (one->out->result == GATE_PASS) {
+            fail_lacking(one, &registry, &instead, is_scanned);
+        }
         return;
     }
     check_reports(one);
@@ -424,13 +505,18 @@ static void check(struct evidence_case *one)
     }
     if (one->out->result == GATE_PASS && !registry_scans_wait(one, &registry)) {
         n = one->findings.n_facts + registry.n_counted;
-        snprintf(one->out->text, sizeof one->out->text, "%s: nothing over the limits, by %zu %s",
-                 one->name, n,
-                 gate_words(one->input->txn, one->input->promotion, n, "report", "reports"));
+        gate_say(one->out, MESSAGE(SAY_WITHIN_LIMITS, EVIDENCE_NAME(one), n));
         if (!replays_below(one->input->txn, LEVEL_8)) {
             registry_scans_add_note(one, &registry);
         }
     }
+}
+
+static void check(struct evidence_case *one)
+{
+    check_all_sources(one);
+    refused_reports_check(one);
+    scan_judge_wait(one);
 }
 
 static void decide(const struct gate_input *input, struct gate_outcome *out)
@@ -439,9 +525,12 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     struct root root = {.item = NULL};
     struct vex vex = {.item = NULL};
     struct asked asked = {*input, &root, &vex};
+    struct evidence_rule rule = settings->rule;
 
+    /* Without allPlatforms an image needs no report of its own, but one that it has must pass. */
+    rule.is_veto = rule.is_veto || catalog_level(input->txn) >= LEVEL_12;
     asked.input.scans = !replays_below(input->txn, LEVEL_8) ? json_array() : NULL;
-    evidence_decide(&asked.input, &settings->rule, check, out);
+    evidence_decide(&asked.input, &rule, check, out);
     scan_evidence_sum_up(asked.input.scans, out);
     if (input->scans != NULL) {
         json_array_extend(input->scans, asked.input.scans);
@@ -460,5 +549,6 @@ const struct gate_kind gate_kind_vulnerabilities = {.name = "vulnerabilities",
                                                     .members = members,
                                                     .is_about_newness = true,
                                                     .is_about_evidence = true,
+                                                    .judges_each_image = true,
                                                     .parse = vulnerabilities_parse,
                                                     .decide = decide};

@@ -2,17 +2,19 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/field_name.h"
 #include "promotion/evidence/evidence.h"
-#include "promotion/evidence/scan_gaps.h"
-#include "promotion/evidence/severity.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/reports/scan_gaps.h"
+#include "promotion/reports/severity.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -21,33 +23,157 @@
 /* The settings of the gate "vulnerabilities", from its document. */
 
 constexpr uint64_t DEADLINE_DEFAULT_MS = 3600 * 1000;
+constexpr size_t SEVERITY_LOW = SEVERITY_UNKNOWN - 1;
 
 static const char *const limit_names[FIX_KINDS] = {"maxFixable", "maxUnfixable", "max"};
 
-static enum error parse_limits(const struct gate_document *document, enum fixable kind,
-                               struct vulnerabilities_settings *out, size_t *n, struct reason *why)
+static bool is_unlimited(const json_t *value)
 {
-    const json_t *object = json_object_get(document->object, limit_names[kind]), *value;
+    return bytes_equal_string(json_bytes(value), UNLIMITED);
+}
+
+/* --- limits ----------------------------------------------------------------------------------- */
+
+static const json_t *limit_of(const json_t *gate, size_t kind, size_t severity)
+{
+    return json_object_get(json_object_get(gate, limit_names[kind]), severity_names[severity]);
+}
+
+/* True if this kind does not name the severity, but limits a lower one. A vulnerability without a
+ * rating has no rank. It may be critical, and so a limit on such ones implies only that limit.
+ * It is at least low, and so only a limit on low ones implies a limit on it. */
+static bool is_implied(const json_t *gate, size_t kind, size_t severity)
+{
+    size_t end = severity == 0 ? SEVERITIES : SEVERITY_UNKNOWN;
+    bool limits_lower = severity == SEVERITY_UNKNOWN &&
+                        json_is_integer(limit_of(gate, kind, SEVERITY_LOW));
+
+    for (size_t lower = severity + 1; lower < end; lower++) {
+        limits_lower = limits_lower || json_is_integer(limit_of(gate, kind, lower));
+    }
+    return limits_lower && limit_of(gate, kind, severity) == NULL;
+}
+
+/* An implied limit never makes a stated one of another kind pointless. So max: {high: 0} with
+ * maxUnfixable: {critical: 2} admits two critical vulnerabilities without a fix, and none with one.
+ */
+static void imply_limits(const json_t *gate, size_t severity, struct scan_limits *limits)
+{
+    bool is_named[FIX_KINDS], is_zero[FIX_KINDS];
+
+    for (size_t kind = 0; kind < FIX_KINDS; kind++) {
+        is_named[kind] = limit_of(gate, kind, severity) != NULL;
+        is_zero[kind] = is_implied(gate, kind, severity);
+    }
+    if (is_zero[ANY_FIX]) {
+        is_zero[ANY_FIX] = !is_named[FIXABLE] && !is_named[UNFIXABLE];
+        is_zero[FIXABLE] = !is_named[FIXABLE] && is_named[UNFIXABLE];
+        is_zero[UNFIXABLE] = !is_named[UNFIXABLE] && is_named[FIXABLE];
+    } else if (is_named[ANY_FIX] && is_zero[FIXABLE] && is_zero[UNFIXABLE]) {
+        return;
+    }
+    for (size_t kind = 0; kind < FIX_KINDS; kind++) {
+        if (is_zero[kind]) {
+            limits->max[kind][severity] = 0;
+        }
+    }
+}
+
+/* Adds the number of limits to *n. */
+static enum error parse_limits_of(const struct gate_document *document, enum fixable kind,
+                                  struct gate *gate, size_t *n, struct reason *why)
+{
+    const json_t *object = json_object_get(document->object, limit_names[kind]);
+    struct vulnerabilities_settings *out = gate->settings;
     char place[320];
     enum error error = OK;
-    size_t i;
 
     snprintf(place, sizeof place, "%s: %s", document->place, field_name(limit_names[kind]));
     if (object != NULL) {
         error = document_check_members(object, place, severity_names, NULL, why);
     }
-    for (i = 0; i < SEVERITIES; i++) {
-        value = json_object_get(object, severity_names[i]);
-        out->limits[kind][i] = value == NULL ? -1 : json_integer_value(value);
-        *n += value != NULL;
-        if (error == OK && value != NULL &&
-            (!json_is_integer(value) || json_integer_value(value) < 0)) {
-            error =
-                fail(why, ERROR_INVALID, "%s: %s must be a whole number", place, severity_names[i]);
+    for (size_t i = 0; i < SEVERITIES && error == OK; i++) {
+        const json_t *value = json_object_get(object, severity_names[i]);
+
+        out->stated.max[kind][i] = -1;
+        if (is_unlimited(value)) {
+            gate->level = LEVEL_12;
+        } else if (json_is_integer(value) && json_integer_value(value) >= 0) {
+            out->stated.max[kind][i] = json_integer_value(value);
+            ++*n;
+        } else if (value != NULL) {
+            error = fail(why, ERROR_INVALID, "%s: %s must be a whole number, or " UNLIMITED, place,
+                         severity_names[i]);
         }
     }
     return error;
 }
+
+static enum error parse_limits(const struct gate_document *document, struct gate *gate,
+                               struct reason *why)
+{
+    struct vulnerabilities_settings *out = gate->settings;
+    enum error error = OK;
+    size_t n = 0;
+
+    for (size_t kind = 0; kind < FIX_KINDS && error == OK; kind++) {
+        error = parse_limits_of(document, (enum fixable)kind, gate, &n, why);
+    }
+    if (error == OK && n == 0 && out->deny == NULL) {
+        return fail(
+            why, ERROR_INVALID,
+            "%s sets no limit: specify max, such as {\"critical\": 0, \"high\": 3}, or deny",
+            document->place);
+    }
+    out->implied = out->stated;
+    for (size_t severity = 0; severity < SEVERITIES; severity++) {
+        imply_limits(document->object, severity, &out->implied);
+    }
+    return error;
+}
+
+const struct scan_limits *vulnerabilities_limits(struct catalog_txn *txn,
+                                                 const struct vulnerabilities_settings *settings)
+{
+    return catalog_level(txn) >= LEVEL_12 ? &settings->implied : &settings->stated;
+}
+
+/* --- ages ------------------------------------------------------------------------------------- */
+
+static enum error parse_age(const struct gate_document *document, const char *key,
+                            struct gate *gate, uint64_t *ms, bool *is_stated, struct reason *why)
+{
+    const json_t *value = json_object_get(document->object, key);
+
+    *is_stated = value != NULL;
+    if (is_unlimited(value)) {
+        gate->level = LEVEL_12;
+        return OK;
+    }
+    return *is_stated ? gate_duration(document, key, ms, why) : OK;
+}
+
+static enum error parse_ages(const struct gate_document *document, struct gate *gate,
+                             struct reason *why)
+{
+    struct vulnerabilities_settings *out = gate->settings;
+    enum error error = parse_age(document, "scannedWithin", gate, &out->scanned_within_ms,
+                                 &out->states_scanned_within, why);
+
+    return error != OK ? error
+                       : parse_age(document, "dbMaxAge", gate, &out->db_max_age_ms,
+                                   &out->states_db_max_age, why);
+}
+
+uint64_t vulnerabilities_scan_age(struct catalog_txn *txn,
+                                  const struct vulnerabilities_settings *settings)
+{
+    return settings->states_scanned_within || catalog_level(txn) < LEVEL_12
+               ? settings->scanned_within_ms
+               : SCAN_VALID_MS;
+}
+
+/* --- the other settings ----------------------------------------------------------------------- */
 
 static enum error parse_exception(const json_t *object, const char *place, struct exception *out,
                                   struct reason *why)
@@ -145,17 +271,6 @@ static enum error parse_gaps(const struct gate_document *document, struct gate *
     return error;
 }
 
-static enum error parse_times(const struct gate_document *document,
-                              struct vulnerabilities_settings *out, struct reason *why)
-{
-    enum error error = gate_duration(document, "scannedWithin", &out->scanned_within_ms, why);
-
-    if (error == OK || error == ERROR_NOT_FOUND) {
-        error = gate_duration(document, "dbMaxAge", &out->db_max_age_ms, why);
-    }
-    return error == ERROR_NOT_FOUND ? OK : error;
-}
-
 static bool is_signer(const struct evidence_rule *rule, const char *id)
 {
     size_t i = 0;
@@ -203,14 +318,10 @@ enum error vulnerabilities_parse(const struct gate_document *document, struct ga
 {
     struct vulnerabilities_settings *settings = gate->settings = memory_zero(sizeof *settings);
     bool is_every_platform = true;
-    size_t n_limits = 0, kind;
     enum error error;
 
     settings->rule.takes_scanners = true;
     error = evidence_rule_parse(document, "signers", &settings->rule, why);
-    for (kind = 0; kind < FIX_KINDS && error == OK; kind++) {
-        error = parse_limits(document, (enum fixable)kind, settings, &n_limits, why);
-    }
     if (error == OK) {
         error =
             document_list(document->object, document->place, "deny", "texts", &settings->deny, why);
@@ -228,8 +339,12 @@ enum error vulnerabilities_parse(const struct gate_document *document, struct ga
     if (error == OK) {
         error = parse_ignored(document, settings, why);
     }
+    /* These two come after the others that set the gate's level, since theirs is the highest. */
     if (error == OK) {
-        error = parse_times(document, settings, why);
+        error = parse_limits(document, gate, why);
+    }
+    if (error == OK) {
+        error = parse_ages(document, gate, why);
     }
     if (error == OK) {
         error = parse_registry(document, settings, why);
@@ -237,12 +352,6 @@ enum error vulnerabilities_parse(const struct gate_document *document, struct ga
     if (error == OK) {
         error = document_bool(document->object, document->place, "allPlatforms", &is_every_platform,
                               why);
-    }
-    if (error == OK && n_limits == 0 && settings->deny == NULL) {
-        return fail(
-            why, ERROR_INVALID,
-            "%s sets no limit: specify max, such as {\"critical\": 0, \"high\": 3}, or deny",
-            document->place);
     }
     settings->rule.level = is_every_platform ? EVIDENCE_OF_PLATFORMS : EVIDENCE_OF_ROOT;
     return error;

@@ -104,39 +104,29 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     return parse_times(document, settings, why);
 }
 
-static void refuse(struct gate_outcome *out, enum gate_result result, const char *code,
-                   const char *next)
-{
-    gate_refuse(out, result, code);
-    snprintf(out->next, sizeof out->next, "%s", next);
-}
-
 static void decide_answer(const struct webhook_answer *answer, uint64_t now_ms, const char *host,
                           struct gate_outcome *out)
 {
-    int size = (int)gate_quote(out, answer->text, 200).size;
-    const char *text = (const char *)answer->text.data;
-
     switch (answer->state) {
     case WEBHOOK_APPROVED:
-        snprintf(out->text, sizeof out->text, "%s approved: %.*s", host, size, text);
+        gate_say(out, MESSAGE(SAY_WEBHOOK_APPROVED, host, answer->text));
         break;
     case WEBHOOK_REJECTED:
-        refuse(out, GATE_FAIL, "WEBHOOK_REJECTED", "put right what it says, and promote that");
-        snprintf(out->text, sizeof out->text, "%s rejected: %.*s", host, size, text);
+        gate_fail(out, "WEBHOOK_REJECTED", MESSAGE(SAY_WEBHOOK_REJECTED, host, answer->text),
+                  MESSAGE(FIX_WEBHOOK_REJECTED));
         break;
     case WEBHOOK_ASKED:
         if (answer->until_ms > now_ms) {
-            refuse(out, GATE_PENDING, "WEBHOOK_ASKED", "it answers by a call; see there");
-            snprintf(out->text, sizeof out->text, "%s was asked and has not answered yet", host);
+            gate_wait(out, "WEBHOOK_ASKED", MESSAGE(SAY_WEBHOOK_ASKED, host),
+                      MESSAGE(FIX_WEBHOOK_ASKED));
         } else {
-            refuse(out, GATE_FAIL, "WEBHOOK_SILENT", "see there, then ask for a new promotion");
-            snprintf(out->text, sizeof out->text, "%s was asked and did not answer in time", host);
+            gate_fail(out, "WEBHOOK_SILENT", MESSAGE(SAY_WEBHOOK_SILENT, host),
+                      MESSAGE(FIX_WEBHOOK_SILENT));
         }
         break;
     case WEBHOOK_FAILED:
-        refuse(out, GATE_PENDING, "WEBHOOK_FAILED", "it is tried again every minute");
-        snprintf(out->text, sizeof out->text, "%s could not be asked: %.*s", host, size, text);
+        gate_wait(out, "WEBHOOK_FAILED", MESSAGE(SAY_WEBHOOK_FAILED, host, answer->text),
+                  MESSAGE(FIX_WEBHOOK_FAILED));
         break;
     }
 }
@@ -161,8 +151,8 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         decide_answer(&answer, input->now_ms, host, out);
         return;
     }
-    refuse(out, GATE_PENDING, "WEBHOOK_WAITING", "the leader asks it by itself");
-    snprintf(out->text, sizeof out->text, "%s has to be asked", host);
+    gate_wait(out, "WEBHOOK_WAITING", MESSAGE(SAY_WEBHOOK_WAITING, host),
+              MESSAGE(FIX_WEBHOOK_WAITING));
 }
 
 static const char *const members[] = {"url",    "secret",   "timeout",  "retries", "backoff",

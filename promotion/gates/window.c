@@ -369,23 +369,16 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct window_settings *settings = input->gate->settings;
     uint64_t change = next_change(settings, input->now_ms);
-    char when[CLOCK_TEXT_MAX] = "";
 
-    if (change != 0) {
-        clock_format(change, when);
-    }
     if (is_open(settings, input->now_ms)) {
-        snprintf(out->text, sizeof out->text, "the window is open%s%s",
-                 change != 0 ? "; it closes " : "", when);
-        return;
+        gate_say(out, change != 0 ? MESSAGE(SAY_WINDOW_CLOSES, change) : MESSAGE(SAY_WINDOW_OPEN));
+    } else if (change != 0) {
+        gate_wait(out, "WINDOW_CLOSED", MESSAGE(SAY_WINDOW_OPENS, change),
+                  MESSAGE(FIX_WINDOW_OPENS));
+        out->ready_ms = change;
+    } else {
+        gate_fail(out, "WINDOW_CLOSED", MESSAGE(SAY_WINDOW_OVER), MESSAGE(FIX_WINDOW_OVER));
     }
-    gate_refuse(out, change != 0 ? GATE_PENDING : GATE_FAIL, "WINDOW_CLOSED");
-    out->ready_ms = change;
-    snprintf(out->text, sizeof out->text, "the window is closed%s%s",
-             change != 0 ? "; it opens " : " and does not open again", when);
-    snprintf(out->next, sizeof out->next, "%s",
-             change != 0 ? "wait until it opens; nothing else to do"
-                         : "change the windows of the pipeline");
 }
 
 static const char *const members[] = {"allow",  "deny",         "offset", "tz",

@@ -1,7 +1,6 @@
 #include "promotion/holds/hold_check.h"
 
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/text/letters.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
@@ -95,52 +94,35 @@ bool hold_is_outcome(const struct gate_outcome *outcome)
            strcmp(outcome->type, hold_kind_name(HOLD_AUTOMATIC)) == 0;
 }
 
-static void refuse(const struct check *check, const struct hold *hold, struct gate_outcome *out)
+static void refuse(const struct hold *hold, struct gate_outcome *out)
 {
     static const char *const codes[] = {[HOLD_FREEZE] = "FROZEN",
                                         [HOLD_QUARANTINE] = "QUARANTINED",
                                         [HOLD_AUTOMATIC] = "AUTOMATIC_HELD"};
-    static const char *const words[] = {[HOLD_FREEZE] = "frozen",
-                                        [HOLD_QUARANTINE] = "a digest of it is quarantined",
-                                        [HOLD_AUTOMATIC] = "automatic promotions wait, held"};
-    char until[CLOCK_TEXT_MAX] = "";
+    static const enum message_code texts[] = {[HOLD_FREEZE] = SAY_FROZEN,
+                                              [HOLD_QUARANTINE] = SAY_QUARANTINED,
+                                              [HOLD_AUTOMATIC] = SAY_PAUSED};
 
-    *out = (struct gate_outcome){.type = hold_kind_name(hold->kind), .result = GATE_FAIL};
+    *out = (struct gate_outcome){.type = hold_kind_name(hold->kind), .ready_ms = hold->until_ms};
     snprintf(out->id, sizeof out->id, "%s", out->type);
     snprintf(out->hold, sizeof out->hold, BYTES_FMT, BYTES_ARG(hold->id));
-    out->code = codes[hold->kind];
-    out->ready_ms = hold->until_ms;
-    out->is_abridged = gate_abridges(check->txn);
-    snprintf(out->text, sizeof out->text, "%s by %.*s: %.*s",
-             hold->is_found_by_content ? "an image with the same config and layers is quarantined"
-                                       : words[hold->kind],
-             BYTES_ARG(hold->actor), BYTES_ARG(gate_quote(out, hold->reason, 200)));
-    if (!gate_has_new_texts(check->txn, check->promotion)) {
-        snprintf(out->next, sizeof out->next, "%s: caisson %s lift %.*s",
-                 hold->until_ms != 0 ? "wait for its end, or somebody who may lifts it"
-                                     : "somebody who may lifts it",
-                 hold->kind == HOLD_QUARANTINE ? "quarantine" : "freeze", BYTES_ARG(hold->id));
-        return;
-    }
-    if (hold->until_ms != 0) {
-        clock_format(hold->until_ms, until);
-    }
-    snprintf(out->next, sizeof out->next, "%s%s%sask an administrator to run: caisson %s lift %.*s",
-             hold->until_ms != 0 ? "wait until " : "", until, hold->until_ms != 0 ? ", or " : "",
-             hold->kind == HOLD_QUARANTINE ? "quarantine" : "freeze", BYTES_ARG(hold->id));
+    gate_fail(out, codes[hold->kind],
+              MESSAGE(hold->is_found_by_content ? SAY_TWIN_QUARANTINED : texts[hold->kind],
+                      hold->actor, hold->reason),
+              MESSAGE(hold->until_ms != 0 ? FIX_WAIT_OR_LIFT : FIX_LIFT, hold->id,
+                      hold->kind == HOLD_QUARANTINE ? "quarantine" : "freeze", hold->until_ms));
 }
 
-/* Append "JOINT NAME (REASON)" to the text, with the share of one of n reasons. */
-static void add_named(struct gate_outcome *out, const char *joint, struct bytes name,
+/* Appends a clause with a name, and with the share of one of n reasons. */
+static void add_named(char written[GATE_TEXT_SIZE], enum message_code code, struct bytes name,
                       struct bytes reason, size_t n)
 {
-    size_t used = strlen(out->text), size = REASONS_SIZE / n;
+    size_t size = REASONS_SIZE / n;
     char cut[REASONS_SIZE];
 
     snprintf(cut, size, BYTES_FMT, BYTES_ARG(reason));
     letters_mark_cut(cut, size);
-    snprintf(out->text + used, sizeof out->text - used, "%s " BYTES_FMT " (%s)", joint,
-             BYTES_ARG(name), cut);
+    message_append(written, GATE_TEXT_SIZE, MESSAGE(code, name, cut));
 }
 
 /* An exemption would cover all freezes, so the people who give it have to see them all. */
@@ -150,31 +132,26 @@ static void offer_exemption(const struct check *check, const struct hold *first,
     struct hold freezes[EXEMPTION_FREEZES_MAX];
     size_t n = holds_find_freezes(check->txn, check->promotion, check->now_ms, freezes,
                                   EXEMPTION_FREEZES_MAX);
-    size_t agreed = count_people(check, first), used;
+    size_t agreed = count_people(check, first);
     struct bytes id = check->promotion->id.size > 0 ? check->promotion->id : BYTES_LITERAL("ID");
-    char people[160];
+    char people[GATE_NEXT_SIZE] = "";
 
     if (n > EXEMPTION_FREEZES_MAX) {
         return;
     }
     for (size_t i = 0; i < n; i++) {
         if (!bytes_equal(freezes[i].id, first->id)) {
-            add_named(out, "; also covered by freeze", freezes[i].id, freezes[i].reason, n);
+            add_named(out->text, SAY_ALSO_FROZEN, freezes[i].id, freezes[i].reason, n);
             out->hold[0] = '\0';
         }
     }
     if (agreed > 0) {
         out->tally_at = strlen(out->text);
-        snprintf(out->text + out->tally_at, sizeof out->text - out->tally_at,
-                 "; %zu of %u required users agreed to an exemption", agreed,
-                 check->stage->override.min);
+        gate_say_more(out, MESSAGE(SAY_EXEMPTION_BEGUN, agreed, check->stage->override.min));
     }
-    people_describe(&check->stage->override, people, sizeof people);
-    used = strlen(out->next);
-    snprintf(out->next + used, sizeof out->next - used,
-             "; to exempt only this promotion, %u users (%s) must run: caisson promotion "
-             "override " BYTES_FMT " --freeze --reason TEXT",
-             check->stage->override.min, people, BYTES_ARG(id));
+    people_name(&check->stage->override, people, sizeof people);
+    message_append(out->next, sizeof out->next,
+                   MESSAGE(FIX_EXEMPT, check->stage->override.min, message_quote(people), id));
 }
 
 /* For a promotion that no hold blocks. False if it needed no exemption for that. */
@@ -182,6 +159,7 @@ static bool pass_exempted(const struct check *check, struct gate_outcome *out)
 {
     struct hold freezes[EXEMPTION_FREEZES_MAX];
     struct exemptions exemptions = {.n = 0};
+    char people[GATE_TEXT_SIZE] = "";
     size_t n = holds_find_freezes(check->txn, check->promotion, check->now_ms, freezes,
                                   EXEMPTION_FREEZES_MAX);
 
@@ -193,14 +171,16 @@ static bool pass_exempted(const struct check *check, struct gate_outcome *out)
         .type = hold_kind_name(HOLD_FREEZE), .result = GATE_OVERRIDDEN, .code = "FROZEN"};
     snprintf(out->id, sizeof out->id, "%s", out->type);
     for (size_t i = 0; i < n; i++) {
-        add_named(out, i == 0 ? "exempted from freeze" : " and freeze", freezes[i].id,
-                  freezes[i].reason, n);
+        add_named(out->text, SAY_WITH_REASON, freezes[i].id, freezes[i].reason, n);
         add_exemptions(check, &freezes[i], &exemptions);
     }
     for (size_t i = 0; i < exemptions.n; i++) {
-        add_named(out, i == 0 ? " by" : " and", exemptions.given[i]->actor,
-                  exemptions.given[i]->reason, exemptions.n);
+        add_named(people, SAY_WITH_REASON, exemptions.given[i]->actor, exemptions.given[i]->reason,
+                  exemptions.n);
     }
+    gate_say(out, MESSAGE(SAY_EXEMPTED, message_quote(out->text),
+                          exemptions.n > 0 ? MESSAGE(SAY_ALL_OF, message_quote(people))
+                                           : MESSAGE(SAY_NOTHING)));
     return true;
 }
 
@@ -217,7 +197,7 @@ bool hold_check(struct catalog_txn *txn, const struct stage *stage,
     /* If an exemption would not help, the outcome is about the hold behind the freeze. */
     is_exemptible = hold.kind == HOLD_FREEZE && stage->overrides_freezes &&
                     !hold_find_among(txn, promotion, now_ms, is_no_freeze, NULL, &hold);
-    refuse(&check, &hold, out);
+    refuse(&hold, out);
     if (is_exemptible) {
         offer_exemption(&check, &hold, out);
     }

@@ -9,10 +9,12 @@
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
+#include "promotion/gates/overriders.h"
 #include "promotion/holds/holds.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_tags.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/refusal.h"
@@ -33,79 +35,27 @@ constexpr size_t FREEZE_NAME_SIZE = sizeof FREEZE_PREFIX +
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
-/* Take the next id from a comma-separated list; false at its end. */
-static bool next_gate(struct bytes *rest, struct bytes *id)
-{
-    ptrdiff_t comma = bytes_find(*rest, ',');
-    size_t size = comma < 0 ? rest->size : (size_t)comma;
-
-    *id = bytes_slice(*rest, 0, size);
-    *rest = bytes_slice(*rest, comma < 0 ? size : size + 1, rest->size);
-    return id->size > 0;
-}
-
-static bool names_gate(struct bytes gates, const char *wanted)
-{
-    struct bytes id;
-
-    while (next_gate(&gates, &id)) {
-        if (bytes_equal_string(id, wanted)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool override_counts(struct catalog_txn *txn, const struct stage *stage,
-                            const struct promotion *promotion, const struct override *override,
-                            uint64_t now_ms)
-{
-    return digest_equal(&override->plan_hash, &promotion->plan_hash) &&
-           now_ms < stamp_deadline(txn, override->time_ms, override->until_ms) &&
-           approvers_include(txn, &stage->override, override->actor) &&
-           gates_may_approve(txn, promotion, override->actor, override->time_ms);
-}
-
 void override_decide(struct catalog_txn *txn, const struct stage *stage, const struct gate *gate,
                      const struct promotion *promotion, uint64_t now_ms, struct gate_outcome *out)
 {
-    char by[GATE_NEXT_SIZE] = "", said[sizeof out->text];
-    struct bytes people[OVERRIDES_MAX];
-    size_t room = gate_room(out, 160, sizeof by), used = 0, n = 0, i;
-    bool has_outsider = replays_below(txn, LEVEL_9); /* Earlier levels need none. */
+    char by[GATE_NEXT_SIZE] = "";
+    struct overriders overriders;
 
-    if (gate_result_passes(out->result) || gate->is_mandatory || stage->override.min == 0) {
+    if (gate_result_passes(out->result)) {
         return;
     }
-    for (i = 0; i < promotion->n_overrides; i++) {
-        const struct override *override = &promotion->overrides[i];
-
-        if (names_gate(override->gates, gate->id) &&
-            override_counts(txn, stage, promotion, override, now_ms)) {
-            size_t before = n;
-
-            has_outsider = has_outsider ||
-                           !approvals_rule_out(txn, gate, promotion, override->actor);
-            n = people_add(txn, override->actor, people, n);
-            if (n > before && used < room) {
-                used += (size_t)snprintf(by + used, room - used, "%s%.*s", before > 0 ? ", " : "",
-                                         BYTES_ARG(override->actor));
-            }
-        }
+    overriders_find(txn, stage, gate, promotion, now_ms, &overriders);
+    for (size_t i = 0; i < overriders.n; i++) {
+        gate_list_add(by, sizeof by, overriders.accounts[i]);
     }
-    memcpy(said, out->text, sizeof said);
-    if (n >= stage->override.min && !has_outsider) {
-        snprintf(out->text, sizeof out->text,
-                 "%.*s; the override by %s also needs a user who is neither the requester nor a "
-                 "builder",
-                 gate_width(out, 160), said, by);
-    } else if (n >= stage->override.min) {
+    if (overriders.prevail) {
         out->result = GATE_OVERRIDDEN;
-        snprintf(out->text, sizeof out->text, "overridden by %s: %.*s", by, gate_width(out, 160),
-                 said);
-    } else if (n > 0) {
-        snprintf(out->text, sizeof out->text, "%.*s; %zu of %u people override it: %s",
-                 gate_width(out, 160), said, n, stage->override.min, by);
+        gate_say(out, MESSAGE(SAY_OVERRIDDEN, by, message_quote(out->text)));
+    } else if (overriders.n > 0 && overriders.n >= stage->override.min) {
+        gate_say(out, MESSAGE(SAY_OVERRIDE_BY_INSIDERS, message_quote(out->text), by));
+    } else if (overriders.n > 0) {
+        gate_say(out, MESSAGE(SAY_OVERRIDE_BEGUN, message_quote(out->text), overriders.n,
+                              stage->override.min, by));
     }
 }
 
@@ -116,7 +66,7 @@ bool override_exempts(struct catalog_txn *txn, const struct stage *stage,
     char name[FREEZE_NAME_SIZE];
 
     snprintf(name, sizeof name, FREEZE_PREFIX BYTES_FMT, BYTES_ARG(freeze));
-    return stage->overrides_freezes && names_gate(override->gates, name) &&
+    return stage->overrides_freezes && override_names_gate(override->gates, name) &&
            override_counts(txn, stage, promotion, override, now_ms);
 }
 
@@ -175,14 +125,16 @@ static const struct gate *find_gate(const struct stage *stage, struct bytes id)
 /* The audit trail keeps these sentences, and those of override_check():
  * docs/decisions/0009-levels.md.
  */
-static enum error check_gates(const struct stage *stage, struct bytes gates, struct reason *why)
+static enum error check_gates(struct catalog_txn *txn, const struct stage *stage,
+                              struct bytes gates, struct reason *why)
 {
     struct bytes id;
 
-    while (next_gate(&gates, &id)) {
+    while (override_next_gate(&gates, &id)) {
         const struct gate *gate = find_gate(stage, id);
 
-        if (gate == NULL && stage->is_forward_only && bytes_equal_string(id, HISTORY_CHECK)) {
+        if (gate == NULL && stage_is_forward_only(txn, stage) &&
+            bytes_equal_string(id, HISTORY_CHECK)) {
             continue;
         }
         if (gate == NULL && stage->overrides_freezes && bytes_equal_string(id, "freeze")) {
@@ -280,9 +232,9 @@ static bool names_all_gates(struct bytes gates, struct bytes wanted)
     char name[PIPELINE_NAME_MAX + 1];
     struct bytes id;
 
-    while (next_gate(&wanted, &id)) {
+    while (override_next_gate(&wanted, &id)) {
         snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(id));
-        if (!names_gate(gates, name)) {
+        if (!override_names_gate(gates, name)) {
             return false;
         }
     }
@@ -379,7 +331,7 @@ static void give(const struct command_context *context, struct promotion *promot
                          (ttl_ms == 0 || ttl_ms > stage->override_ms ? stage->override_ms : ttl_ms);
     error = override_check(context->txn, stage, promotion, context->actor, &why);
     if (error == OK) {
-        error = check_gates(stage, override->gates, &why);
+        error = check_gates(context->txn, stage, override->gates, &why);
     }
     if (error == OK && request->is_for_freezes) {
         error = find_freezes(context, stage, promotion, request, &why);

@@ -3,19 +3,22 @@
 #include "base/memory.h"
 #include "promotion/evaluation/history_check.h"
 #include "promotion/lifecycle/create.h"
+#include "promotion/lifecycle/migrations/displace.h"
 #include "promotion/lifecycle/replan.h"
 #include "promotion/lifecycle/supersede.h"
+#include "promotion/plans/migrations/plan_channel.h"
 #include "promotion/plans/plan.h"
-#include "promotion/plans/plan_channel.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/item_tags.h"
-#include "promotion/releases/precedent.h"
-#include "promotion/releases/stage_channel.h"
+#include "promotion/releases/migrations/precedent.h"
+#include "promotion/releases/migrations/stage_channel.h"
+#include "promotion/releases/objection.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 
@@ -91,17 +94,17 @@ static struct promotion_item *same_image(const struct promotion *promotion,
 static bool is_new_release(struct catalog_txn *txn, const struct stage *stage,
                            const struct promotion_item *item)
 {
-    struct precedent precedent;
+    struct objection objection;
 
-    precedent_find(txn, stage, item, &precedent);
-    return precedent.kind < PRECEDENT_RETURNS_TAG || !precedent_goes_back(&precedent);
+    objection_find(txn, stage, NULL, item, &objection);
+    return objection.kind < OBJECTION_RETURNS_TAG || !objection_goes_back(&objection);
 }
 
 bool automatic_is_withdrawn(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion_item *item, struct reason *why)
 {
     const struct bytes repositories[] = {item->source, item->target};
-    bool goes_by_name = stage->is_forward_only && !replays_below(txn, LEVEL_11);
+    bool goes_by_name = stage_is_forward_only(txn, stage) && !replays_below(txn, LEVEL_11);
 
     for (size_t i = 0; i < 2 && !replays_below(txn, LEVEL_9); i++) {
         const struct withdrawal withdrawal = withdrawal_find(txn, repositories[i], &item->root);
@@ -165,8 +168,9 @@ static bool sift_item(const struct arrival *arrival, struct promotion_request_it
         }
         return false;
     }
-    if (!stage_keeps_order(stage) ||
-        (stage->is_forward_only && !is_new_release(txn, stage, &wanted.item))) {
+    /* From LEVEL_12 on, the plan leaves out the channels of higher versions. */
+    if (catalog_level(txn) >= LEVEL_12 || !stage_keeps_order(txn, stage) ||
+        (stage_is_forward_only(txn, stage) && !is_new_release(txn, stage, &wanted.item))) {
         return true;
     }
     for (size_t i = item->n_tags; i-- > 0;) {
@@ -324,8 +328,9 @@ static bool join(const struct arrival *arrival)
     }
     is_joined = add_tags(arrival, &promotion, &n_added);
     if (is_joined && n_added > 0) {
-        is_joined = plan_channel_add(context->txn, arrival->stage, arrival->request, &promotion,
-                                     &why) == OK &&
+        is_joined = (catalog_level(context->txn) >= LEVEL_12 ||
+                     plan_channel_add(context->txn, arrival->stage, arrival->request, &promotion,
+                                      &why) == OK) &&
                     plan_again(context->txn, arrival->pipeline, &promotion, &why) == OK &&
                     stage_tags_check(context->txn, arrival->stage, &promotion, &code, &why) == OK &&
                     (history_check_fails(context->txn, arrival->stage, &promotion) ||
@@ -352,6 +357,7 @@ static enum error open_new(const struct arrival *arrival, const struct promotion
     promotion.id = opening->id;
     promotion.key = opening->key;
     promotion.requester = opening->requester;
+    promotion.origin = opening->origin;
     error = apply_open(arrival->context, arrival->pipeline, request, &promotion, why);
     promotion_destroy(&promotion);
     snprintf(opening->result, sizeof opening->result, BYTES_FMT,
@@ -370,7 +376,8 @@ static enum error open_with_versions(const struct arrival *arrival, struct reaso
         struct wanted *wanted = &arrival->wanted[i];
 
         *item = arrival->request->items[i];
-        if (replan_repeat_version(arrival->context->txn, arrival->stage, &wanted->item,
+        if (catalog_level(arrival->context->txn) < LEVEL_12 &&
+            replan_repeat_version(arrival->context->txn, arrival->stage, &wanted->item,
                                   wanted->version)) {
             item->tags[item->n_tags++] = bytes_of_string(wanted->version);
         }

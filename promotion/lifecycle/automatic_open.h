@@ -6,11 +6,11 @@
 
 /* What becomes of an automatic request in apply, whether it comes from a push, a promotion or a
  * remote. From LEVEL_9 on, one build is one promotion: a later tag joins the open promotion
- * of its image as a new plan. If the image has entered already, the request is a follow-up, which
- * repeats the image's version tag. Below that level, each request opens a promotion.
+ * of its image as a new plan. If the image has entered already, the request is a follow-up. Below
+ * that level, each request opens a promotion.
  *
- * From LEVEL_11 on, the request first loses its withdrawn images, and the tags that a hotfix leaves
- * to a higher version. */
+ * From LEVEL_11 on, the request first loses its withdrawn images. A hotfix leaves its channels to a
+ * higher version (promotion/plans/plan_heads.h). */
 
 struct command_context;
 struct pipeline;
@@ -18,7 +18,7 @@ struct promotion_request;
 struct stage;
 
 struct automatic_opening {
-    struct bytes id, key, requester; /* For a new promotion. */
+    struct bytes id, key, requester, origin; /* For a new promotion. */
     /* Out: the new promotion, or the one that has the tags now. Empty: the request was left out,
      * and the audit trail says why. */
     char result[PROMOTION_ID_SIZE + 1];

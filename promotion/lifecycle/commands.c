@@ -89,9 +89,14 @@ void command_promotion_create(struct buffer *out, const struct command_id *id, s
     rollback_terms_pack(out, &request->rollback);
     pack_array(out, request->n_leaving);
     for (size_t i = request->n_items; i < request->n_items + request->n_leaving; i++) {
-        pack_array(out, 2);
-        pack_item(out, &request->items[i]);
-        pack_bool(out, request->items[i].keeps_release);
+        const struct promotion_request_item *item = &request->items[i];
+
+        pack_array(out, item->release.size > 0 ? 3 : 2);
+        pack_item(out, item);
+        pack_bool(out, item->keeps_release);
+        if (item->release.size > 0) {
+            pack_string(out, item->release);
+        }
     }
 }
 

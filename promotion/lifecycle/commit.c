@@ -15,7 +15,7 @@
 #include "promotion/gates/status.h"
 #include "promotion/holds/holds.h"
 #include "promotion/lifecycle/create.h"
-#include "promotion/lifecycle/displace.h"
+#include "promotion/lifecycle/migrations/displace.h"
 #include "promotion/lifecycle/release_count.h"
 #include "promotion/lifecycle/replan.h"
 #include "promotion/lifecycle/supersede.h"
@@ -51,7 +51,7 @@
  *   a gate fails         stays open, with the reason
  *   the plan changed     stays open with the new plan, which needs its own approvals
  *   another goes first   stays open (promotion/evaluation/commit_order.h)
- *   a tag moved          superseded; a rollback does what is left (releases/rollback_rest.h)
+ *   a tag moved          superseded, unless the plan follows it (promotion/plans/plan_heads.h)
  *   it was overtaken     superseded (promotion/evaluation/overtaken_check.h)
  *   it goes backward     superseded, unless it can be overridden (history_check.h)
  *   it has lapsed        cancelled, because its requester was deleted or lost the permission
@@ -62,7 +62,7 @@
 static char *keep_gates(const struct command_context *context, struct promotion *promotion,
                         const struct evaluation *evaluation)
 {
-    json_t *gates = view_gates(evaluation), *gate;
+    json_t *gates = view_gates_to_store(evaluation), *gate;
     char *text = json_dumps(gates, JSON_COMPACT | JSON_SORT_KEYS);
     size_t i;
 
@@ -211,7 +211,7 @@ static void refuse(const struct command_context *context, struct promotion *prom
                    !bytes_equal_string(promotion->code, evaluation->code);
 
     promotion->code = bytes_of_string(evaluation->code);
-    promotion->text = bytes_of_string(text);
+    promotion->text = bytes_slice(bytes_of_string(text), 0, PROMOTION_REFUSAL_MAX);
     promotion->updated_ms = context->stamp_ms;
     if (is_news || evaluation->result == EVALUATION_CHANGED) {
         char plan[DIGEST_TEXT_MAX];
@@ -220,7 +220,7 @@ static void refuse(const struct command_context *context, struct promotion *prom
         promotion_save(context->txn, promotion);
         audit_append(context, kind, promotion->pipeline, promotion->id,
                      json_pack("{s:s, s:s, s:o, s:s}", "gate", id, "code", evaluation->code, "text",
-                               json_of_text(bytes_of_string(text)), "plan_hash", plan));
+                               message_to_json(bytes_of_string(text)), "plan_hash", plan));
     }
     /* The texts belong to the evaluation, which is released before the promotion. */
     promotion->code = promotion->text = BYTES_NONE;
@@ -309,6 +309,9 @@ static void commit_open(const struct command_context *context, struct promotion 
         promotion->code = promotion->text = BYTES_LITERAL("");
     }
     evaluate_stored(context->txn, promotion, context->now_ms, &evaluation);
+    for (size_t i = 0; i < evaluation.n_gates; i++) {
+        gate_prepare_to_store(context->txn, promotion, &evaluation.gates[i]);
+    }
     if (evaluation.reservation != RESERVATION_KEEP) {
         change_reservations(context, promotion, &evaluation, outcome);
         return;

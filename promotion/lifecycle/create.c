@@ -9,6 +9,7 @@
 #include "base/pack.h"
 #include "base/text/name.h"
 #include "promotion/evaluation/history_check.h"
+#include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
 #include "promotion/lifecycle/automatic_open.h"
 #include "promotion/lifecycle/repetition.h"
@@ -17,15 +18,19 @@
 #include "promotion/plans/candidate.h"
 #include "promotion/plans/linked.h"
 #include "promotion/plans/plan.h"
+#include "promotion/plans/plan_leaving.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/idempotency.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/view.h"
+#include "store/catalog/access/origin_people.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/origins.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -35,7 +40,8 @@
 /* promotion.create: [id, key, request hash, kind, pipeline, to, reason, answers,
  *   [[source, root or nil, tag, [tag, ...]], ...], [[target, tag, digest or nil], ...]].
  * promotion.create-linked has one id for each stage in its first field, and appends [stage, ...].
- * promotion.create-rollback appends its terms and [[item, keeps its release], ...].
+ * promotion.create-rollback appends its terms and [[item, keeps its release, name], ...], where the
+ * name is optional.
  *
  *   check the request --> plan --> look for a repetition --> supersede others --> save it as open
  *
@@ -99,8 +105,11 @@ static enum error check_rollback(const struct promotion_request *request, struct
                     "withdraw, revision, preview_index, hold and retire require the kind rollback");
     }
     if (terms->hold > ROLLBACK_HOLDS_NONE ||
-        (terms->hold == ROLLBACK_HOLDS_NONE) != only_withdraws) {
-        return fail(why, ERROR_INVALID, "hold applies only to a rollback with items or a revision");
+        (terms->hold == ROLLBACK_HOLDS_NONE
+             ? !only_withdraws
+             : only_withdraws && !rollback_request_names_release(request))) {
+        return fail(why, ERROR_INVALID,
+                    "hold applies only to a rollback with items, a revision or a named release");
     }
     if (terms->is_retirement && !only_withdraws) {
         return fail(why, ERROR_INVALID, "retire cannot be combined with items or a revision");
@@ -112,6 +121,13 @@ static enum error check_rollback(const struct promotion_request *request, struct
             !bytes_equal(item->source, request->items[0].source)) {
             return fail(why, ERROR_INVALID,
                         "hold is \"repository\", but the rollback names several repositories");
+        }
+        if (item->release.size > 0 &&
+            (item->keeps_release || !(tag_is_valid(item->release) ||
+                                      digest_parse(item->release, &(struct digest){}) == OK))) {
+            return fail(why, ERROR_INVALID,
+                        BYTES_FMT ": release must be a tag or a digest, without keep_release",
+                        BYTES_ARG(item->source));
         }
         if (item->keeps_release && item->n_tags == 0) {
             return fail(why, ERROR_INVALID, BYTES_FMT ": keep_release requires delete_tags",
@@ -211,10 +227,14 @@ static void read_rollback(struct unpacker *in, struct promotion_request *out)
     out->items =
         memory_resize_array(out->items, out->n_items + out->n_leaving + 1, sizeof *out->items);
     for (size_t i = out->n_items; i < out->n_items + out->n_leaving; i++) {
+        size_t n_fields = unpack_array(in);
+
         out->items[i] = (struct promotion_request_item){.n_tags = 0};
-        unpack_array_of(in, 2);
         read_item(in, &out->items[i]);
         out->items[i].keeps_release = unpack_bool(in);
+        if (n_fields > 2) {
+            out->items[i].release = unpack_string(in, DIGEST_TEXT_MAX);
+        }
     }
 }
 
@@ -288,6 +308,7 @@ static enum error open_planned(const struct command_context *context,
     promotion_save(context->txn, promotion);
     details = apply_plan_details(promotion);
     if (has_history) {
+        gate_prepare_to_store(context->txn, promotion, &history);
         history_check_add_warning(&history, details);
     }
     audit_append(context, "promotion.requested", promotion->pipeline, promotion->id, details);
@@ -331,20 +352,37 @@ static enum repetition find_repetition(const struct command_context *context,
                : REPETITION_NONE;
 }
 
+/* Append the origin of the request, with only the fields that name people. */
+static void write_people(const struct command_context *context, struct buffer *out)
+{
+    struct image_origin origin = origin_of_action(context->txn, context->actor, context->origin);
+    struct image_origin people = {.starter_id = origin.starter_id, .owner = origin.owner};
+
+    people.parts[FROM_ISSUER] = origin.parts[FROM_ISSUER];
+    people.parts[FROM_PERSON] = origin.parts[FROM_PERSON];
+    if (catalog_level(context->txn) >= LEVEL_12) {
+        origin_write(out, &people);
+    }
+}
+
 static enum error create_one(const struct command_context *context, const struct pipeline *pipeline,
                              const struct creation *creation, size_t index, struct created *out,
                              struct reason *why)
 {
     struct promotion_request part;
     struct promotion promotion;
+    struct buffer origin;
     enum error error;
 
+    buffer_init(&origin, ORIGIN_SIZE_MAX);
+    write_people(context, &origin);
     linked_request_part(pipeline, &creation->request, &creation->stages, index, &part);
     promotion_init(&promotion, part.n_items + part.n_leaving);
     promotion.id = linked_id(creation->ids, index);
     promotion.key = creation->key;
     promotion.linked = creation->stages.n > 1 ? creation->ids : BYTES_NONE;
     promotion.requester = context->actor;
+    promotion.origin = buffer_view(&origin);
     promotion.needs_right = context->rights.size > 0;
     error = plan_make(context->txn, pipeline, &part, &promotion, why);
     if (error == OK) {
@@ -360,6 +398,7 @@ static enum error create_one(const struct command_context *context, const struct
         error = linked_size_check(&promotion, creation->stages.n, why);
     }
     promotion_destroy(&promotion);
+    buffer_release(&origin);
     free(part.expects);
     return error;
 }

@@ -15,8 +15,8 @@
  *   - promotions: its own record, by its key;
  *   - tables of repositories: by the names of its sources and targets, and of the repositories
  *     that its gates wait for;
- *   - statuses: by the digests of its images; findings about evidence, and scans: by those of
- *     every manifest in them;
+ *   - statuses, findings about evidence, and scans: by the digest of every manifest in its images;
+ *   - excerpts of scan reports: only if it may wait for one;
  *   - blobs: only if it waited for copies, since a lost blob makes nothing ready;
  *   - idle[]: none, since no gate reads these tables;
  *   - any other table: all promotions, which is right for tables that rarely change (policies,
@@ -25,7 +25,8 @@
 static const enum table of_repositories[] = {
     TABLE_REPOSITORIES,  TABLE_LINKS,         TABLE_TAGS,        TABLE_REPOSITORY_MANIFESTS,
     TABLE_TAG_INTERVALS, TABLE_REFERRERS,     TABLE_TAG_PUSHES,  TABLE_TAG_ENDS,
-    TABLE_RETIRED,       TABLE_RELEASE_LISTS, TABLE_WITHDRAWALS, TABLE_DELETED_VERSIONS};
+    TABLE_RETIRED,       TABLE_RELEASE_LISTS, TABLE_WITHDRAWALS, TABLE_DELETED_VERSIONS,
+    TABLE_RELEASES};
 static const enum table of_copies[] = {TABLE_BLOBS, TABLE_HOLDER_SETS, TABLE_BLOBS_BY_HOLDERS};
 static const enum table idle[] = {
     TABLE_AUDIT,         TABLE_USAGE,          TABLE_REFERENCE_COUNTS, TABLE_TAGS_BY_DIGEST,
@@ -37,7 +38,7 @@ static const enum table idle[] = {
     TABLE_CONFIRMATIONS, TABLE_EVENTS,         TABLE_WEBHOOKS,         TABLE_WEBHOOK_STATES,
     TABLE_AWAITED,       TABLE_STAGE_RECEIPTS, TABLE_OBJECTS,          TABLE_UNFILED,
     TABLE_TAG_END_ORDER, TABLE_DELETED,        TABLE_FORMER_CAS,       TABLE_MEMBER_CERTIFICATES,
-    TABLE_PUBLIC};
+    TABLE_PUBLIC,        TABLE_UNLISTED_TAGS};
 
 constexpr size_t SLOTS_N = (size_t)CHANGES_KEPT * 2; /* A power of two; half full at most. */
 #define IN(list, id) is_in(list, sizeof(list) / sizeof(list)[0], id)
@@ -83,14 +84,21 @@ static bool waits_for_copies(const struct evaluation *evaluation)
     return false;
 }
 
+/* An outcome shows only one reason, so any wait of these gates may be for an excerpt. */
+static bool may_wait_for_excerpt(const struct gate_outcome *gate)
+{
+    return (gate->result == GATE_PENDING || gate->result == GATE_WARN) &&
+           (strcmp(gate->type, "vulnerabilities") == 0 || strcmp(gate->type, "any") == 0);
+}
+
 void dependencies_find(const struct promotion *promotion, const struct evaluation *evaluation,
                        struct dependencies *out)
 {
-    size_t most = evaluation->n_gates, n = 0, i, k;
+    size_t most = 2 * evaluation->n_gates, n = 0, i, k;
     uint64_t *topics;
 
     for (i = 0; i < promotion_size(promotion); i++) {
-        most += 4 + promotion->items[i].closure.n;
+        most += 4 + 2 * promotion->items[i].closure.n;
     }
     topics = memory_resize_array(out->topics, most, sizeof *topics);
     for (i = 0; i < promotion_size(promotion); i++) {
@@ -102,6 +110,10 @@ void dependencies_find(const struct promotion *promotion, const struct evaluatio
         topics[n++] = digest_topic(TABLE_EVIDENCE, &item->root);
         for (k = 0; k < item->closure.n; k++) {
             if ((item->closure.entries[k].roles & CLOSURE_CHILD) != 0) {
+                topics[n++] = digest_topic(TABLE_STATUSES, &item->closure.entries[k].digest);
+            }
+            if ((item->closure.entries[k].roles & CLOSURE_CHILD) != 0 ||
+                item->closure.entries[k].is_unread) {
                 topics[n++] = digest_topic(TABLE_EVIDENCE, &item->closure.entries[k].digest);
             }
         }
@@ -110,10 +122,21 @@ void dependencies_find(const struct promotion *promotion, const struct evaluatio
         if (evaluation->gates[i].awaited_repository != 0) {
             topics[n++] = topic_of(TABLE_REPOSITORIES, evaluation->gates[i].awaited_repository);
         }
+        if (may_wait_for_excerpt(&evaluation->gates[i])) {
+            topics[n++] = topic_of(TABLE_EXCERPTS, 0);
+        }
     }
     out->topics = topics;
     out->n_topics = n;
     out->waits_for_copies = waits_for_copies(evaluation);
+}
+
+void dependencies_add_repository(struct dependencies *dependencies, struct bytes repository)
+{
+    dependencies->topics = memory_resize_array(dependencies->topics, dependencies->n_topics + 1,
+                                               sizeof *dependencies->topics);
+    dependencies->topics[dependencies->n_topics++] =
+        topic_of(TABLE_REPOSITORIES, change_head(repository));
 }
 
 void dependencies_release(struct dependencies *dependencies)
@@ -163,6 +186,8 @@ static void visit_change(void *data, const struct change *change)
         topic = topic_of(change->table, change->head);
     } else if (change->table == TABLE_SCANS) { /* Its keys begin alike. */
         topic = topic_of(TABLE_EVIDENCE, change->head);
+    } else if (change->table == TABLE_EXCERPTS) {
+        topic = topic_of(TABLE_EXCERPTS, 0);
     } else {
         set->has_copies = set->has_copies || IN(of_copies, change->table);
         set->has_all = set->has_all || !(IN(of_copies, change->table) || IN(idle, change->table));

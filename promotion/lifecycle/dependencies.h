@@ -1,6 +1,8 @@
 #ifndef PROMOTION_LIFECYCLE_DEPENDENCIES_H
 #define PROMOTION_LIFECYCLE_DEPENDENCIES_H
 
+#include "base/bytes.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,6 +32,8 @@ struct change_set {
 /* Replaces *out with the dependencies of a promotion that was just evaluated. */
 void dependencies_find(const struct promotion *promotion, const struct evaluation *evaluation,
                        struct dependencies *out);
+/* Adds a repository that the evaluation itself has not read. */
+void dependencies_add_repository(struct dependencies *dependencies, struct bytes repository);
 void dependencies_release(struct dependencies *dependencies);
 /* The earliest time after now_ms at which a gate passes by itself, or UINT64_MAX. */
 uint64_t dependencies_next_ms(const struct evaluation *evaluation, uint64_t now_ms);

@@ -5,6 +5,7 @@
 #include "promotion/evaluation/source_check.h"
 #include "promotion/evaluation/storage.h"
 #include "promotion/plans/plan.h"
+#include "promotion/policy/stage_tags.h"
 #include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/hold_records.h"
 #include "promotion/record/item_tags.h"
@@ -38,7 +39,8 @@ bool promotions_are_identical(const struct promotion *a, const struct promotion 
         const struct promotion_item *ours = &a->items[i], *theirs = &b->items[i];
 
         are_same = ours->n_tags == theirs->n_tags && item_includes(ours, theirs) &&
-                   ours->keeps_release == theirs->keeps_release;
+                   ours->keeps_release == theirs->keeps_release &&
+                   (i < a->n_items || bytes_equal(ours->notes, theirs->notes));
     }
     return are_same;
 }
@@ -170,7 +172,7 @@ static bool is_current(struct catalog_txn *txn, const struct stage *stage,
 
     releases_open(txn, stage, item->target, &ENVIRONMENT_NOW, &releases);
     release = release_list_find(&releases.list, &item->root);
-    is_so = release != NULL && (stage->is_forward_only || !release->has_successor);
+    is_so = release != NULL && (stage_is_forward_only(txn, stage) || !release->has_successor);
     releases_close(&releases);
     return is_so;
 }

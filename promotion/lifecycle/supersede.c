@@ -6,13 +6,16 @@
 #include "base/grow.h"
 #include "promotion/evaluation/history_check.h"
 #include "promotion/gates/gate_kinds.h"
+#include "promotion/lifecycle/migrations/displace.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/item_tags.h"
+#include "promotion/record/notes.h"
 #include "promotion/record/promotion.h"
-#include "promotion/releases/succession.h"
+#include "promotion/releases/objection.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -153,13 +156,42 @@ static bool follows(struct catalog_txn *txn, const struct stage *stage,
     for (size_t i = 0; i < other->n_items; i++) {
         for (size_t k = 0; k < promotion->n_items; k++) {
             if (items_compete(&other->items[i], &promotion->items[k]) &&
-                succession_follows(txn, stage, other, &other->items[i], promotion,
-                                   &promotion->items[k])) {
+                item_follows(txn, stage, other, &other->items[i], promotion,
+                             &promotion->items[k])) {
                 return true;
             }
         }
     }
     return false;
+}
+
+bool supersede_spares(struct catalog_txn *txn, const struct stage *stage,
+                      const struct promotion *commit, const struct promotion *waiting)
+{
+    bool is_spared = stage_keeps_order(txn, stage);
+
+    if (catalog_level(txn) < LEVEL_12) {
+        return displacement_spares(txn, stage, commit, waiting);
+    }
+    if (promotion_is(waiting, KIND_ROLLBACK)) {
+        return true;
+    }
+    if (promotion_is(commit, KIND_ROLLBACK)) {
+        return is_spared && waiting->created_ms > commit->created_ms;
+    }
+    for (size_t i = 0; i < waiting->n_items && is_spared; i++) {
+        const struct promotion_item *item = &waiting->items[i];
+
+        for (size_t k = 0; k < commit->n_items && is_spared; k++) {
+            /* A lower version gives up the stage's channel, and enters without it. */
+            is_spared = !item_includes(&commit->items[k], item) &&
+                        (!items_compete(item, &commit->items[k]) ||
+                         item_follows(txn, stage, waiting, item, commit, &commit->items[k]) ||
+                         (stage->channel != NULL && promotion_is(waiting, KIND_PROMOTE) &&
+                          words_have(item->notes, NOTE_ADDED, bytes_of_string(stage->channel))));
+        }
+    }
+    return is_spared;
 }
 
 /* An old job or a hotfix neither ends a later release nor keeps it from being requested. */
@@ -349,7 +381,7 @@ enum error stage_supersede(const struct command_context *context, const struct s
         return OK;
     }
     candidates = find_candidates(context->txn, promotion);
-    if (stage_keeps_order(stage) && !promotion_is(promotion, KIND_ROLLBACK)) {
+    if (stage_keeps_order(context->txn, stage) && !promotion_is(promotion, KIND_ROLLBACK)) {
         drop_spared(context->txn, stage, promotion, &candidates);
     }
     if (!promotion_is(promotion, KIND_AUTOMATIC)) {

@@ -7,6 +7,7 @@
 /* Ending waiting promotions when another one is requested or committed. All functions run in
  * apply. */
 
+struct catalog_txn;
 struct command_context;
 struct promotion;
 struct stage;
@@ -31,8 +32,13 @@ bool supersede_is_automatic_neighbour(const struct promotion *promotion,
 
 /* After an automatic promotion was committed below LEVEL_9: end all older automatic ones
  * that lead to one of its repositories. Members of version 0.8 must get the same result, so never
- * change this. From that level on, see promotion/lifecycle/displace.h. */
+ * change this. From that level on, see promotion/lifecycle/migrations/displace.h. */
 void supersede_older_at_level_8(const struct command_context *context,
                                 const struct promotion *promotion);
+
+/* For a preview: would the waiting promotion stay open after the commit of one that sets the same
+ * tag? */
+bool supersede_spares(struct catalog_txn *txn, const struct stage *stage,
+                      const struct promotion *commit, const struct promotion *waiting);
 
 #endif

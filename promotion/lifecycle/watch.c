@@ -12,6 +12,7 @@
 #include "promotion/gates/gate.h"
 #include "promotion/lifecycle/awaited.h"
 #include "promotion/lifecycle/dependencies.h"
+#include "promotion/lifecycle/evidence_sync.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
@@ -208,25 +209,13 @@ static void note_waits(struct watched *watched, const struct promotion *promotio
     }
 }
 
-static void note_work(struct watched *watched, const struct evaluation *evaluation,
-                      struct watch_turn *turn)
+/* Add it to a list of the turn, which has *n of max ids. It is evaluated again soon, in case there
+ * was no room or the work is lost. */
+static void hand_over(struct watched *watched, const struct watch_turn *turn,
+                      char (*list)[PROMOTION_ID_SIZE + 1], size_t *n, size_t max)
 {
-    if (!evaluation->has_work || evaluation->result == EVALUATION_CHANGED) {
-        return;
-    }
-    if (turn->n_work < turn->work_max) {
-        snprintf(turn->work[turn->n_work++], PROMOTION_ID_SIZE + 1, "%s", watched->id);
-    }
-    if (watched->due_ms > turn->now_ms + WATCH_WORK_MS) {
-        watched->due_ms = turn->now_ms + WATCH_WORK_MS;
-    }
-}
-
-/* It is evaluated again soon, in case there was no room or the proposal is lost. */
-static void note_awaited(struct watched *watched, struct watch_turn *turn)
-{
-    if (turn->n_awaited < turn->awaited_max) {
-        snprintf(turn->awaited[turn->n_awaited++], PROMOTION_ID_SIZE + 1, "%s", watched->id);
+    if (*n < max) {
+        snprintf(list[(*n)++], PROMOTION_ID_SIZE + 1, "%s", watched->id);
     }
     if (watched->due_ms > turn->now_ms + WATCH_WORK_MS) {
         watched->due_ms = turn->now_ms + WATCH_WORK_MS;
@@ -302,11 +291,17 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
     }
     evidence_wanted_release(&wanted);
     if (turn->awaited_max > 0 && awaited_is_due(txn, &promotion, &evaluation)) {
-        note_awaited(watched, turn);
+        hand_over(watched, turn, turn->awaited, &turn->n_awaited, turn->awaited_max);
+    }
+    if (turn->lacking_max > 0 &&
+        evidence_sync_is_due(txn, &promotion, &evaluation, &watched->dependencies)) {
+        hand_over(watched, turn, turn->lacking, &turn->n_lacking, turn->lacking_max);
     }
     is_due = evaluation_is_due(&evaluation) || scan_refusal_is_due(txn, &promotion, &evaluation);
     promotion_destroy(&promotion);
-    note_work(watched, &evaluation, turn);
+    if (evaluation.has_work && evaluation.result != EVALUATION_CHANGED) {
+        hand_over(watched, turn, turn->work, &turn->n_work, turn->work_max);
+    }
     if (bucket_check_is_due(watched, &evaluation, turn->now_ms) || is_due) {
         snprintf(turn->due[turn->n_due++], PROMOTION_ID_SIZE + 1, "%s", watched->id);
         watched->due_ms = turn->now_ms +
@@ -397,7 +392,7 @@ void promotion_watch_turn(struct promotion_watch *watch, struct watch_turn *turn
         relist(watch, &txn, turn);
     }
     wake(watch, turn);
-    turn->n_due = turn->n_unverified = turn->n_work = turn->n_awaited = 0;
+    turn->n_due = turn->n_unverified = turn->n_work = turn->n_awaited = turn->n_lacking = 0;
     turn->next_ms = turn->now_ms + WATCH_PERIOD_MS;
     turn->has_large = false;
     evaluate_due(watch, &txn, turn);

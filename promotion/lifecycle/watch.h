@@ -54,6 +54,9 @@ struct watch_turn {
     /* Ids of promotions whose approvers have to be told (promotion/lifecycle/awaited.h). */
     char (*awaited)[PROMOTION_ID_SIZE + 1];
     size_t n_awaited, awaited_max;
+    /* Ids of promotions for which a sync is due (promotion/lifecycle/evidence_sync.h). */
+    char (*lacking)[PROMOTION_ID_SIZE + 1];
+    size_t n_lacking, lacking_max;
     /* Told that a promotion has waited ms more at a gate, "pipeline/stage/gate"; may be NULL. */
     void (*waited)(void *data, const char *gate, uint64_t ms);
     /* Asked before each evaluation but the first. False leaves the rest to the next turn. May be

@@ -8,8 +8,10 @@
 #include "promotion/migrations/level_12.h"
 #include "promotion/migrations/release_migration.h"
 #include "promotion/record/apply.h"
+#include "promotion/record/scan_excerpts.h"
 #include "promotion/scans/scan_record.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 const struct command_row promotion_commands[] = {
@@ -45,6 +47,7 @@ const struct command_row promotion_commands[] = {
     {COMMAND_DRILL_RESULT, "drill.result", apply_drill_result},
     {COMMAND_EVIDENCE_RECORD, "evidence.record", apply_evidence_record,
      .body_level = evidence_record_level},
+    {COMMAND_EXCERPT_RECORD, "excerpt.record", apply_excerpt_record, LEVEL_12},
     {COMMAND_PROOF_ASK, "proof.ask", apply_proof_ask},
     {COMMAND_PROOF_ANSWER, "proof.answer", apply_proof_answer},
     {COMMAND_PROMOTION_AUTOMATIC, "promotion.automatic", apply_promotion_automatic},
@@ -55,6 +58,8 @@ const struct command_row promotion_commands[] = {
     {COMMAND_RETENTION_BATCH, "tags.sweep", apply_retention_batch, LEVEL_6},
     {COMMAND_HISTORY_PRUNE, "history.cut", apply_history_prune, LEVEL_7},
     {COMMAND_PROMOTION_AWAIT, "promotion.await", apply_promotion_await, LEVEL_7},
+    {COMMAND_PROMOTION_SYNC_EVIDENCE, "promotion.sync-evidence", apply_promotion_sync_evidence,
+     LEVEL_12},
     {COMMAND_STAGE_RECEIPT, "stage.receipt", apply_stage_receipt, LEVEL_7},
     /* These replace the rows of store/, which knows no votes. */
     {COMMAND_RETENTION_RULE_PUT, "keep-rule.put", apply_voted_rule_put, LEVEL_6},

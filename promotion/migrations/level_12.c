@@ -3,11 +3,22 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
+#include "base/text/name.h"
+#include "promotion/gates/gate_kinds.h"
+#include "promotion/gates/migrations/rollback_gates.h"
+#include "promotion/migrations/level_12_people.h"
+#include "promotion/migrations/level_12_scans.h"
+#include "promotion/migrations/level_12_signers.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
+#include "promotion/policy/stage_tags.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/metrics_robots.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/access/trust.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
@@ -19,7 +30,10 @@
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/retention/retention_rules.h"
+#include "store/catalog/scans/scanners.h"
 #include "store/catalog/table.h"
+
+#include <stdio.h>
 
 /* What one setting meant below the level, and what it means now. */
 struct meanings {
@@ -151,6 +165,91 @@ static void audit_remotes(const struct command_context *context)
     }
 }
 
+/* Lists the gates that rollbacks have by default: those of the former rule, or of the new one. */
+static json_t *rollback_gate_ids(const struct stage *stage, bool (*applies)(const struct gate *))
+{
+    json_t *ids = json_array();
+
+    for (size_t i = 0; i < stage->n_gates; i++) {
+        if (applies(&stage->gates[i])) {
+            json_array_append_new(ids, json_string(stage->gates[i].id));
+        }
+    }
+    return ids;
+}
+
+static void audit_stage(const struct stage *stage, struct meanings *meanings)
+{
+    json_t *before = rollback_gate_ids(stage, gate_judged_rollbacks);
+    json_t *after = rollback_gate_ids(stage, gate_has_approvals);
+    char key[PIPELINE_NAME_MAX + 32];
+
+    if (stage->rollback_gates == NULL && !json_equal(before, after)) {
+        snprintf(key, sizeof key, "%s.rollback.gates", stage->name);
+        json_object_set(meanings->before, key, before);
+        json_object_set(meanings->after, key, after);
+    }
+    json_decref(before);
+    json_decref(after);
+    if (stage->from != NULL && !stage->states_forward_only) {
+        change(meanings, "forward_only", "false", "true");
+    }
+    /* A stage with tag rules has decided this already. */
+    if (stage->version == NULL && stage->channels == NULL &&
+        stage_tag_is_fixed(stage, BYTES_LITERAL("1.0.0"))) {
+        snprintf(key, sizeof key, "%s.full_versions", stage->name);
+        change(meanings, key, "may-move", "fixed");
+    }
+}
+
+static void audit_pipelines(const struct command_context *context)
+{
+    struct policy_record policy;
+
+    POLICY_FOR_EACH (policy, context->txn) {
+        struct pipeline *pipeline = NULL;
+        struct meanings meanings;
+        struct reason why;
+
+        if (policy_parse(&policy, &pipeline, &why) != OK) {
+            continue;
+        }
+        meanings = meanings_new();
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            audit_stage(&pipeline->stages[i], &meanings);
+        }
+        level_12_people_changes(context->txn, pipeline, meanings.before, meanings.after);
+        level_12_scans_changes(context->txn, pipeline, meanings.before, meanings.after);
+        level_12_signers_changes(context->txn, pipeline, meanings.before, meanings.after);
+        record(context, "pipeline", bytes_of_string(pipeline->name), &meanings);
+        pipeline_release(pipeline);
+    }
+}
+
+static void audit_scanners(const struct command_context *context)
+{
+    struct scanner_record scanner;
+
+    SCANNER_FOR_EACH (scanner, context->txn) {
+        if (scanner.tool != SCANNER_NO_TOOL) {
+            record_one(context, "scanner", scanner.name, "database_writers", "any-grant",
+                       "exact-grants");
+        }
+    }
+}
+
+static void audit_trust_rules(const struct command_context *context)
+{
+    struct trust_rule rule;
+
+    TRUST_RULE_FOR_EACH (rule, context->txn) {
+        struct meanings meanings = meanings_new();
+
+        level_12_people_trust_changes(context->txn, &rule, meanings.before, meanings.after);
+        record(context, "trust", rule.name, &meanings);
+    }
+}
+
 static void audit_provider(const struct command_context *context,
                            const struct identity_provider *provider)
 {
@@ -184,6 +283,10 @@ void level_12_audit_defaults(const struct command_context *context, unsigned for
     audit_retention_rules(context);
     audit_untagged_limits(context);
     audit_remotes(context);
+    level_12_people_record(context);
+    audit_pipelines(context);
+    audit_scanners(context);
+    audit_trust_rules(context);
     PROVIDER_FOR_EACH (provider, context->txn) {
         audit_provider(context, &provider);
     }

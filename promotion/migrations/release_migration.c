@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/pack.h"
+#include "promotion/migrations/ledger_migration.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
@@ -102,6 +103,7 @@ void release_migration_begin(const struct command_context *context, unsigned for
         table_count(context->txn, TABLE_PROMOTIONS) > 0) {
         table_put(context->txn, TABLE_META, RELEASES_MIGRATION_KEY, BYTES_NONE);
     }
+    ledger_migration_begin(context, former_level);
 }
 
 void command_releases_migrate_some(struct buffer *out, const struct command_id *id,
@@ -124,9 +126,13 @@ void apply_releases_migrate(const struct command_context *context, struct unpack
     bool has_more = true;
     struct bytes cursor;
 
-    if (!body_check(body, outcome) ||
-        table_get(context->txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) != OK) {
-        return; /* Another node's proposal has finished it. */
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    /* The ledgers need the withdrawals, so they come second. */
+    if (table_get(context->txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) != OK) {
+        ledger_migration_continue(context, work_max);
+        return;
     }
     migration.cursor = key_of_name(cursor);
     while (has_more && migration.work < work_max) {

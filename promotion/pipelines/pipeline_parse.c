@@ -159,10 +159,18 @@ static enum error stage_late_referrers(const json_t *object, struct stage *out, 
     return error;
 }
 
-static enum error stage_write_mode(const json_t *value, struct stage *out, struct reason *why)
+static enum error stage_write_mode(const json_t *object, const struct pipeline *pipeline,
+                                   struct stage *out, struct reason *why)
 {
-    const char *mode = json_string_value(value);
+    const json_t *stages = json_object_get(pipeline->document, "stages");
+    const char *mode = stage_document_write(stages, (size_t)(out - pipeline->stages));
 
+    if (json_object_get(object, "write") == NULL && pipeline->level < LEVEL_12) {
+        return fail(why, ERROR_INVALID,
+                    "stage %s: write can be omitted only after all nodes are upgraded: set it to "
+                    "open, promotion-only or remote",
+                    out->name);
+    }
     out->is_promotion_only = mode != NULL && strcmp(mode, "promotion-only") == 0;
     out->is_remote = mode != NULL && strcmp(mode, "remote") == 0;
     if (!out->is_promotion_only && !out->is_remote && (mode == NULL || strcmp(mode, "open") != 0)) {
@@ -197,8 +205,7 @@ static enum error stage_receipts(const json_t *value, struct stage *out, struct 
 static enum error stage_rules(const json_t *object, const struct pipeline *pipeline,
                               struct stage *out, struct reason *why)
 {
-    const json_t *groups = json_object_get(pipeline->document, "groups");
-    enum error error = stage_write_mode(json_object_get(object, "write"), out, why);
+    enum error error = stage_write_mode(object, pipeline, out, why);
 
     if (error == OK) {
         error = stage_receipts(json_object_get(object, "receipts"), out, why);
@@ -221,8 +228,8 @@ static enum error stage_rules(const json_t *object, const struct pipeline *pipel
         error = stage_late_referrers(object, out, why);
     }
     if (error == OK) {
-        error = stage_override_parse(json_object_get(object, "override"), groups, pipeline->level,
-                                     out, why);
+        error = stage_override_parse(json_object_get(object, "override"), pipeline->document,
+                                     pipeline->level, out, why);
     }
     if (error == OK) {
         error = stage_tags_parse(json_object_get(object, "tags"), out, why);
@@ -304,10 +311,20 @@ static enum error add_source(const struct pipeline *pipeline, struct stage *stag
 }
 
 static enum error resolve_from(const struct pipeline *pipeline, struct stage *stage,
-                               const json_t *from, struct reason *why)
+                               struct reason *why)
 {
+    const json_t *stages = json_object_get(pipeline->document, "stages");
+    size_t number = (size_t)(stage - pipeline->stages);
+    const json_t *from = stage_document_sources(stages, number);
     enum error error = OK;
 
+    if (from != json_object_get(json_array_get(stages, number), "from") &&
+        pipeline->level < LEVEL_12) {
+        return fail(why, ERROR_INVALID,
+                    "stage %s is promotion-only, but has no source stage: set from, which can be "
+                    "omitted only after all nodes are upgraded",
+                    stage->name);
+    }
     if (!json_is_array(from)) {
         return from != NULL ? add_source(pipeline, stage, from, why) : OK;
     }
@@ -326,6 +343,14 @@ static enum error resolve_from(const struct pipeline *pipeline, struct stage *st
     return error;
 }
 
+static bool is_open_by_default(const struct pipeline *pipeline, const struct stage *stage)
+{
+    const json_t *first = json_array_get(json_object_get(pipeline->document, "stages"), 0);
+
+    return stage == pipeline->stages && stage->from == NULL &&
+           json_object_get(first, "write") == NULL;
+}
+
 /* Check a stage against the others. */
 static enum error lint_stage(const struct pipeline *pipeline, const struct stage *stage,
                              struct reason *why)
@@ -341,6 +366,12 @@ static enum error lint_stage(const struct pipeline *pipeline, const struct stage
         return fail(why, ERROR_INVALID,
                     "stage %s holds the images that a remote caches from another registry, so it "
                     "cannot have from or gates. Put the gates on the next stage",
+                    stage->name);
+    }
+    if (stage->n_gates > 0 && !stage->is_promotion_only && is_open_by_default(pipeline, stage)) {
+        return fail(why, ERROR_INVALID,
+                    "stage %s has gates, but it is the first stage, so a push would bypass them: "
+                    "put the stage for pushes before it",
                     stage->name);
     }
     if (stage->n_gates > 0 && !stage->is_promotion_only) {
@@ -452,7 +483,7 @@ static enum error parse_stages(struct pipeline *out, struct reason *why)
         error = parse_trust(out, why);
     }
     if (error == OK) {
-        error = policy_changes_parse(json_object_get(out->document, "changes"), groups, out, why);
+        error = policy_changes_parse(json_object_get(out->document, "changes"), out, why);
     }
     if (error != OK) {
         return error;
@@ -468,8 +499,7 @@ static enum error parse_stages(struct pipeline *out, struct reason *why)
     }
     out->n_stages = n;
     for (i = 0; i < n && error == OK; i++) {
-        error = resolve_from(out, &out->stages[i],
-                             json_object_get(json_array_get(stages, i), "from"), why);
+        error = resolve_from(out, &out->stages[i], why);
     }
     for (i = 0; i < n && error == OK; i++) {
         error = lint_stage(out, &out->stages[i], why);
@@ -488,7 +518,8 @@ static enum error parse_forward_only(struct pipeline *out, struct reason *why)
                     field_name("forwardOnly"));
     }
     for (size_t i = 0; i < out->n_stages; i++) {
-        out->stages[i].is_forward_only = is_set;
+        out->stages[i].says_forward_only = is_set;
+        out->stages[i].states_forward_only = json_object_get(out->document, "forwardOnly") != NULL;
     }
     return error;
 }

@@ -10,6 +10,8 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/scan_settings.h"
 #include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/pipeline_people.h"
+#include "promotion/pipelines/signer_faults.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
@@ -193,6 +195,10 @@ static enum error check_scan_gates(struct catalog_txn *txn, const struct pipelin
         in_force = NULL;
     }
     error = scan_settings_check(txn, pipeline, in_force, why);
+    if (error == OK && catalog_level(txn) >= LEVEL_12) {
+        error = signer_faults_check(pipeline->document,
+                                    in_force != NULL ? in_force->document : NULL, why);
+    }
     pipeline_release(in_force);
     return error;
 }
@@ -234,6 +240,7 @@ enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline
     struct stage_rule rule;
 
     error = error != OK ? error : check_scan_gates(txn, pipeline, why);
+    error = error != OK ? error : pipeline_people_check(txn, pipeline, why);
     STAGE_RULE_FOR_EACH (rule, txn) {
         if (error != OK) {
             break;

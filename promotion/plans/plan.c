@@ -6,7 +6,8 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/pack.h"
-#include "promotion/plans/plan_channel.h"
+#include "promotion/plans/migrations/plan_channel.h"
+#include "promotion/plans/plan_heads.h"
 #include "promotion/plans/plan_leaving.h"
 #include "promotion/plans/plan_restoring.h"
 #include "promotion/policy/pipeline.h"
@@ -14,11 +15,15 @@
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/closure.h"
+#include "promotion/record/item_tags.h"
+#include "promotion/record/notes.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/objection.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/replay.h"
@@ -96,37 +101,6 @@ static enum error map_items(const struct stage *stage, struct promotion *promoti
     }
     buffer_release(&name);
     return error;
-}
-
-static int compare_items(const void *a, const void *b)
-{
-    const struct promotion_item *x = a, *y = b;
-    int order = bytes_compare(x->source, y->source);
-
-    order = order != 0 ? order : memcmp(x->root.raw, y->root.raw, DIGEST_RAW_MAX);
-    return order != 0 ? order : bytes_compare(x->tags[0].name, y->tags[0].name);
-}
-
-static int compare_tags(const void *a, const void *b)
-{
-    return bytes_compare(((const struct promotion_tag *)a)->name,
-                         ((const struct promotion_tag *)b)->name);
-}
-
-/* The order of items does not change the effect of a promotion, so it must not change the plan
- * hash. */
-static void sort_items(struct promotion *promotion)
-{
-    size_t i;
-
-    for (i = 0; i < promotion_size(promotion); i++) {
-        struct promotion_item *item = &promotion->items[i];
-
-        qsort(item->tags, item->n_tags, sizeof *item->tags, compare_tags);
-    }
-    qsort(promotion->items, promotion->n_items, sizeof *promotion->items, compare_items);
-    qsort(promotion->items + promotion->n_items, promotion->n_leaving, sizeof *promotion->items,
-          compare_items);
 }
 
 static bool has_tag(const struct promotion_item *item, struct bytes tag)
@@ -246,7 +220,7 @@ static enum error close_plan(struct catalog_txn *txn, const struct stage *stage,
                         "the images have more than %d references together: split the promotion",
                         CLOSURE_EDGES_MAX);
         }
-        error = closure_check_images(txn, item->source, item->target, &item->root, &closure,
+        error = closure_check_images(txn, item->source, item->target, &item->root, &item->closure,
                                      &visits, why);
         if (error != OK) {
             return error;
@@ -343,20 +317,12 @@ static enum error check_repositories(struct catalog_txn *txn, const struct promo
     return OK;
 }
 
-enum error plan_again(struct catalog_txn *txn, const struct pipeline *pipeline,
-                      struct promotion *promotion, struct reason *why)
+/* For items with their targets and their final tags. */
+static enum error finish_plan(struct catalog_txn *txn, const struct stage *stage,
+                              struct promotion *promotion, struct reason *why)
 {
-    const struct stage *stage;
-    enum error error = find_stages(pipeline, promotion->to, &stage, why);
+    enum error error = check_repositories(txn, promotion, why);
 
-    if (error != OK) {
-        return error;
-    }
-    promotion->policy_revision = pipeline->revision;
-    error = map_items(stage, promotion, why);
-    if (error == OK) {
-        error = check_repositories(txn, promotion, why);
-    }
     if (error == OK && !promotion_is(promotion, KIND_ROLLBACK) &&
         !promotion_is(promotion, KIND_SYNC)) {
         error = check_roots(txn, promotion, why);
@@ -368,6 +334,23 @@ enum error plan_again(struct catalog_txn *txn, const struct pipeline *pipeline,
         error = check_sync(txn, promotion, why);
     }
     return error != OK ? error : close_plan(txn, stage, promotion, why);
+}
+
+enum error plan_again(struct catalog_txn *txn, const struct pipeline *pipeline,
+                      struct promotion *promotion, struct reason *why)
+{
+    const struct stage *stage;
+    enum error error = find_stages(pipeline, promotion->to, &stage, why);
+
+    if (error != OK) {
+        return error;
+    }
+    promotion->policy_revision = pipeline->revision;
+    error = map_items(stage, promotion, why);
+    if (error == OK && catalog_level(txn) >= LEVEL_12) {
+        error = plan_heads_follow(txn, stage, promotion, why);
+    }
+    return error != OK ? error : finish_plan(txn, stage, promotion, why);
 }
 
 /* from: the source stage; NULL for a rollback, or if it is unknown. */
@@ -408,13 +391,14 @@ static enum error resolve_item(struct catalog_txn *txn, const struct stage *from
 /* Set the digest that each tag of the target must name: the one in the request, else the current
  * one. */
 static void expect_tags(struct catalog_txn *txn, const struct promotion_request *request,
-                        struct promotion_item *item)
+                        struct promotion *promotion, struct promotion_item *item)
 {
+    bool has_ledger = catalog_level(txn) >= LEVEL_12;
     size_t i, k;
 
     for (i = 0; i < item->n_tags; i++) {
         struct promotion_tag *tag = &item->tags[i];
-        struct tag_record record;
+        const struct digest now = item_tag_now(txn, item, tag->name);
         bool is_given = false;
 
         for (k = 0; k < request->n_expects && !is_given; k++) {
@@ -426,10 +410,12 @@ static void expect_tags(struct catalog_txn *txn, const struct promotion_request 
                 tag->expect = expect->digest;
             }
         }
-        if (!is_given) {
-            tag->expect = catalog_tag(txn, item->target, tag->name, &record) == OK
-                              ? record.digest
-                              : (struct digest){};
+        /* No later change closes a rollback. An earlier part of it may have moved the tag. */
+        if (!is_given || (has_ledger && request->kind == KIND_ROLLBACK &&
+                          (digest_equal(&now, &tag->expect) || digest_equal(&now, &item->root)))) {
+            tag->expect = now;
+        } else if (has_ledger) {
+            item_add_note(promotion, item, NOTE_PINNED, tag->name);
         }
     }
 }
@@ -461,20 +447,92 @@ static enum error check_expects(const struct promotion_request *request,
     return OK;
 }
 
+static enum error expect_all(struct catalog_txn *txn, const struct promotion_request *request,
+                             struct promotion *promotion, struct reason *why)
+{
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        expect_tags(txn, request, promotion, &promotion->items[i]);
+    }
+    return check_expects(request, promotion, why);
+}
+
+/* The check "history" closes such a promotion, and says more than the tag rules can: who rolled the
+ * release back, and how to return to it. */
+static bool is_old_job(struct catalog_txn *txn, const struct stage *stage,
+                       const struct promotion *promotion)
+{
+    struct objection objection = {.kind = OBJECTION_NONE};
+
+    if (catalog_level(txn) < LEVEL_12 || !promotion_is_release(promotion) ||
+        stage->version != NULL || !stage_is_forward_only(txn, stage) || stage->override.min > 0) {
+        return false;
+    }
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        objection_find(txn, stage, promotion, &promotion->items[i], &objection);
+        if (objection.kind >= OBJECTION_REPLACED && objection_goes_back(&objection)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The item's tag if it has exactly one besides the stage's channel. Otherwise empty. */
+static struct bytes only_other_tag(const struct stage *stage, const struct promotion_item *item)
+{
+    struct bytes other = BYTES_NONE;
+    size_t n = 0;
+
+    for (size_t i = 0; i < item->n_tags; i++) {
+        if (stage->channel == NULL || !bytes_equal_string(item->tags[i].name, stage->channel)) {
+            other = item->tags[i].name;
+            n++;
+        }
+    }
+    return n == 1 ? other : BYTES_NONE;
+}
+
 static enum error check_tag_rules(struct catalog_txn *txn, const struct stage *stage,
                                   const struct promotion *promotion, struct reason *why)
 {
     const struct promotion_item *item = promotion->items;
+    enum error error;
     const char *code;
 
     if (promotion_is(promotion, KIND_AUTOMATIC) && promotion->n_items == 1) {
-        struct bytes tag = plan_channel_only_other_tag(stage, item);
+        struct bytes tag = only_other_tag(stage, item);
 
         if (tag.size > 0) {
             return stage_tag_check_automatic(txn, stage, item, tag, 1, &code, why);
         }
     }
-    return stage_tags_check(txn, stage, promotion, &code, why);
+    error = stage_tags_check(txn, stage, promotion, &code, why);
+    return error == ERROR_CONFLICT && is_old_job(txn, stage, promotion) ? OK : error;
+}
+
+/* Completes the tags of a request whose sorted items have their targets. A request may expect
+ * something of the channel that the plan adds to a promotion. */
+static enum error plan_tags(struct catalog_txn *txn, const struct stage *stage,
+                            const struct promotion_request *request, struct promotion *out,
+                            struct reason *why)
+{
+    enum error error;
+
+    if (catalog_level(txn) < LEVEL_12) {
+        error = plan_channel_add(txn, stage, request, out, why);
+        error = error != OK ? error : expect_all(txn, request, out, why);
+        error = error != OK ? error : check_tag_rules(txn, stage, out, why);
+        return error != OK ? error : plan_leaving_check(txn, stage, out, why);
+    }
+    error = expect_all(txn, request, out, why);
+    if (request->kind == KIND_ROLLBACK) {
+        error = error != OK ? error : plan_leaving_check(txn, stage, out, why);
+        error = error != OK ? error : plan_heads_follow(txn, stage, out, why);
+    } else {
+        plan_heads_note(txn, stage, request, out);
+        error = plan_heads_follow(txn, stage, out, why);
+        error = error != OK ? error : expect_all(txn, request, out, why);
+    }
+    return error != OK ? error : check_tag_rules(txn, stage, out, why);
 }
 
 /* Replace the reason why a source is not in the stage before the target with one that names the
@@ -536,7 +594,7 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
     }
     error = error != OK ? error : plan_leaving_resolve(txn, pipeline, stage, request, out, why);
     if (error == OK) {
-        sort_items(out);
+        items_sort(out);
         error = check_duplicates(txn, out, why);
     }
     if (error == OK) {
@@ -545,17 +603,9 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
             explain_wrong_stage(pipeline, stage, out, why);
         }
     }
-    error = error != OK ? error : plan_channel_add(txn, stage, request, out, why);
-    if (error != OK) {
-        return error;
-    }
-    for (i = 0; i < out->n_items; i++) {
-        expect_tags(txn, request, &out->items[i]);
-    }
-    error = check_expects(request, out, why);
-    error = error != OK ? error : check_tag_rules(txn, stage, out, why);
-    error = error != OK ? error : plan_leaving_check(txn, stage, out, why);
-    return error != OK ? error : plan_again(txn, pipeline, out, why);
+    out->policy_revision = pipeline->revision;
+    error = error != OK ? error : plan_tags(txn, stage, request, out, why);
+    return error != OK ? error : finish_plan(txn, stage, out, why);
 }
 
 static bool has_all(struct catalog_txn *txn, const struct promotion_item *item)
@@ -587,4 +637,22 @@ bool plan_brings_nothing(struct catalog_txn *txn, const struct promotion *promot
     for (i = 0; i < promotion->n_items && has_all(txn, &promotion->items[i]); i++) {
     }
     return i == promotion->n_items;
+}
+
+size_t plan_count_unread(const struct promotion *promotion)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        n += promotion->items[i].closure.n_unread;
+    }
+    return n;
+}
+
+enum error plan_check_read(const struct promotion *promotion, struct reason *why)
+{
+    return plan_count_unread(promotion) == 0
+               ? OK
+               : fail(why, ERROR_CONFLICT,
+                      "some attachments could not be read yet, and so may be images: try again");
 }

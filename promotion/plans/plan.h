@@ -22,6 +22,9 @@ struct promotion_request_item {
     struct bytes tags[PROMOTION_TAGS_MAX];
     size_t n_tags;
     bool keeps_release; /* As in struct promotion_item. */
+    /* For an item that leaves, from LEVEL_12 on: the name of the release, or its digest to mean
+     * all releases of the image. Empty: those that came after the rollback's revision. */
+    struct bytes release;
 };
 
 /* The digest that the requester expects under a tag of the target (algorithm 0: no such tag).
@@ -50,12 +53,19 @@ enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
                      const struct promotion_request *request, struct promotion *out,
                      struct reason *why);
 
-/* Plan a loaded promotion again: same images, tags and expectations, but the current policy and
- * closures. Changes its stages, targets and hashes. Errors as for plan_make(). */
+/* Plan a loaded promotion again: the same request, but the current policy, closures and channels.
+ * Changes its stages, targets and hashes, and perhaps its items (plan_heads.h). Errors as for
+ * plan_make(). */
 enum error plan_again(struct catalog_txn *txn, const struct pipeline *pipeline,
                       struct promotion *promotion, struct reason *why);
 
 /* True if the target already has all content and attachments of this planned promotion. */
 bool plan_brings_nothing(struct catalog_txn *txn, const struct promotion *promotion);
+
+/* The number of attachments' layers that a node has to read before this planned promotion may move
+ * them (promotion/record/layer_forms.h). */
+size_t plan_count_unread(const struct promotion *promotion);
+/* ERROR_CONFLICT with a sentence if there are any. */
+enum error plan_check_read(const struct promotion *promotion, struct reason *why);
 
 #endif

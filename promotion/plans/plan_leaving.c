@@ -4,12 +4,16 @@
 #include "base/pack.h"
 #include "promotion/plans/plan.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/item_tags.h"
+#include "promotion/record/notes.h"
 #include "promotion/record/promotion.h"
+#include "promotion/releases/migrations/rollback_forward.h"
+#include "promotion/releases/migrations/rollback_rest.h"
 #include "promotion/releases/releases.h"
-#include "promotion/releases/rollback_forward.h"
-#include "promotion/releases/rollback_rest.h"
+#include "promotion/releases/rollback_plan.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 static bool is_part(struct catalog_txn *txn, struct bytes repository,
@@ -57,6 +61,16 @@ static enum error resolve_item(struct catalog_txn *txn, bool is_by_name,
     return OK;
 }
 
+bool rollback_request_names_release(const struct promotion_request *request)
+{
+    for (size_t i = 0; i < request->n_leaving; i++) {
+        if (request->items[request->n_items + i].release.size > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *pipeline,
                                 const struct stage *stage, const struct promotion_request *request,
                                 struct promotion *out, struct reason *why)
@@ -70,6 +84,11 @@ enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *
         return fail(why, ERROR_UNSUPPORTED,
                     "withdrawing releases requires version 0.9 on every node: finish the upgrade");
     }
+    if (rollback_request_names_release(request) && catalog_level(txn) < LEVEL_12) {
+        return fail(why, ERROR_UNSUPPORTED,
+                    "a rollback by the name of a release requires version 0.12 on every node: "
+                    "finish the upgrade");
+    }
     out->rollback = request->rollback;
     if (out->rollback.revision != 0) {
         error =
@@ -77,8 +96,14 @@ enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *
     }
     out->rollback.restores_ms = instant.time_ms;
     for (size_t i = out->n_items; i < promotion_size(out) && error == OK; i++) {
+        struct bytes release = request->items[i].release;
+
         error = resolve_item(txn, out->rollback.hold == ROLLBACK_HOLDS_NONE, &request->items[i],
                              &out->items[i], why);
+        if (release.size > 0) {
+            item_add_note(out, &out->items[i], tag_is_valid(release) ? NOTE_NAME : NOTE_IMAGE,
+                          tag_is_valid(release) ? release : BYTES_NONE);
+        }
     }
     return error;
 }
@@ -113,50 +138,23 @@ static enum error check_pair(const struct promotion *promotion, size_t earlier, 
     return OK;
 }
 
-/* Without a current release, the lockfile and the diff would have no image for the service. */
-static enum error check_release_stays(struct catalog_txn *txn, const struct stage *stage,
-                                      const struct promotion *promotion, struct bytes repository,
-                                      struct reason *why)
-{
-    struct releases releases;
-    char digest[DIGEST_TEXT_MAX] = "";
-    bool had_one, has_one;
-
-    releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &releases);
-    had_one = releases.list.n > 0;
-    /* Without the release, the advice could undo an earlier rollback instead. */
-    if (had_one && !replays_below(txn, LEVEL_11)) {
-        digest_format(&release_list_leader(&releases.list)->digest, digest);
-    }
-    (void)releases_advance(&releases, promotion, 0);
-    has_one = releases.list.n > 0;
-    releases_close(&releases);
-    if (has_one || !had_one) {
-        return OK;
-    }
-    return fail(why, ERROR_CONFLICT,
-                BYTES_FMT " would have no current release left: to return to the one before, run "
-                          "caisson rollback " BYTES_FMT
-                          "%s%.19s; to retire the service, run caisson image withdraw " BYTES_FMT
-                          " --delete-tags",
-                BYTES_ARG(repository), BYTES_ARG(repository), digest[0] != '\0' ? "@" : "", digest,
-                BYTES_ARG(repository));
-}
-
 enum error plan_leaving_check(struct catalog_txn *txn, const struct stage *stage,
                               const struct promotion *promotion, struct reason *why)
 {
     /* Where images are pushed, the release before becomes current by itself. */
-    bool must_keep_one = promotion->rollback.hold == ROLLBACK_HOLDS_NONE &&
+    bool is_old = catalog_level(txn) < LEVEL_12;
+    bool must_keep_one = is_old && promotion->rollback.hold == ROLLBACK_HOLDS_NONE &&
                          !promotion->rollback.is_retirement && stage->is_promotion_only;
-    enum error error = rollback_check_forward(txn, stage, promotion, why);
+    enum error error = (is_old ? rollback_check_forward
+                               : rollback_plan_check_repeated)(txn, stage, promotion, why);
 
     for (size_t i = promotion->n_items; i < promotion_size(promotion) && error == OK; i++) {
         for (size_t k = 0; k <= i && error == OK; k++) {
             error = check_pair(promotion, k, i, why);
         }
         if (error == OK && must_keep_one && promotion_begins_target(promotion, i)) {
-            error = check_release_stays(txn, stage, promotion, promotion->items[i].target, why);
+            error = rollback_check_release_stays(txn, stage, promotion, promotion->items[i].target,
+                                                 why);
         }
     }
     return error;

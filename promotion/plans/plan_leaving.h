@@ -27,4 +27,7 @@ enum error plan_leaving_check(struct catalog_txn *txn, const struct stage *stage
 void plan_leaving_pack(struct catalog_txn *txn, const struct promotion *promotion,
                        struct buffer *out);
 
+/* Has one of the items that leave a `release`? */
+bool rollback_request_names_release(const struct promotion_request *request);
+
 #endif

@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 
-/* A rollback skips the gates for new images, so it may only restore what its stage had. Private to
+/* A rollback passes only the approvals, so it may only restore what its stage had. Private to
  * promotion/plans/plan.c. */
 
 struct catalog_txn;

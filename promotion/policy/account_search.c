@@ -6,8 +6,10 @@
 #include "promotion/policy/people.h"
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/access/account_name.h"
+#include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/mappings.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
@@ -102,6 +104,51 @@ static bool walk_subject(struct walk *walk, struct bytes subject)
     return true;
 }
 
+static void add_mapped(struct account_search *accounts, struct bytes user)
+{
+    struct names groups = {.n = 0};
+
+    subject_groups(accounts->txn, user, &groups);
+    for (size_t i = 0; i < groups.n; i++) {
+        struct bytes group = names_at(&groups, i);
+        json_t *members = json_object_getn(accounts->mapped, (const char *)group.data, group.size);
+
+        if (members == NULL) {
+            members = json_array();
+            json_object_setn_new_nocheck(accounts->mapped, (const char *)group.data, group.size,
+                                         members);
+        }
+        json_array_append_new(members, json_of_text(user));
+    }
+    free(groups.more);
+}
+
+/* The members of the group who have an identity at a provider. NULL if there are none. */
+static const json_t *mapped_members(struct account_search *accounts, struct bytes group)
+{
+    struct external_identity person;
+
+    if (accounts->mapped == NULL) {
+        accounts->mapped = json_object();
+        EXTERNAL_IDENTITY_FOR_EACH_FROM (person, accounts->txn, BYTES_NONE) {
+            add_mapped(accounts, person.user);
+        }
+    }
+    return json_object_getn(accounts->mapped, (const char *)group.data, group.size);
+}
+
+static bool walk_mapped(struct walk *walk, struct bytes group)
+{
+    const json_t *members = mapped_members(walk->accounts, group);
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        if (!walk_subject(walk, json_bytes(json_array_get(members, i)))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool walk_group(struct walk *walk, struct bytes name)
 {
     struct group_record group;
@@ -115,7 +162,13 @@ static bool walk_group(struct walk *walk, struct bytes name)
             return false;
         }
     }
-    return !is_mapped(walk->accounts->txn, name);
+    return !is_mapped(walk->accounts->txn, name) ||
+           (walk->accounts->expects_nobody && walk_mapped(walk, name));
+}
+
+static bool expects_others(const struct account_search *accounts)
+{
+    return !accounts->expects_nobody && account_search_has_outside_groups(accounts->txn);
 }
 
 static bool walk_everyone(struct walk *walk)
@@ -127,7 +180,7 @@ static bool walk_everyone(struct walk *walk)
             return false;
         }
     }
-    return !account_search_has_outside_groups(walk->accounts->txn);
+    return !expects_others(walk->accounts);
 }
 
 bool account_search_walk(struct account_search *accounts, struct bytes entry,
@@ -179,6 +232,7 @@ static bool add_approver(void *data, struct bytes account)
 void account_search_release(struct account_search *accounts)
 {
     json_decref(accounts->approvers);
+    json_decref(accounts->mapped);
 }
 
 size_t account_search_find(struct account_search *accounts, const struct people_rule *rule,
@@ -198,11 +252,14 @@ size_t account_search_find(struct account_search *accounts, const struct people_
             (void)account_search_walk(accounts, BYTES_NONE, add_approver, accounts);
         }
         entries = accounts->approvers;
-        is_complete = !account_search_has_outside_groups(accounts->txn);
+        is_complete = !expects_others(accounts);
     }
     for (size_t i = 0; i < json_array_size(entries) && is_complete; i++) {
-        is_complete = account_search_walk(accounts, json_bytes(json_array_get(entries, i)),
-                                          add_person, &search);
+        struct bytes entry = json_bytes(json_array_get(entries, i));
+
+        if (rule->users == NULL || !place_is_vacant(accounts->txn, rule->pipeline, entry)) {
+            is_complete = account_search_walk(accounts, entry, add_person, &search);
+        }
     }
     return is_complete ? search.n : most;
 }

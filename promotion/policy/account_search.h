@@ -7,21 +7,24 @@
 #include <jansson.h>
 
 /* Finds the accounts that a rule (promotion/policy/people.h) stands for today. It serves warnings
- * and advice, and no decision. If a list of accounts is not complete, callers must not say that
- * people are lacking. */
+ * and advice, and one decision: the upgrade to LEVEL_12, whose replay must get the same answers. If
+ * a list of accounts is not complete, callers must not say that people are lacking. */
 
 struct catalog_txn;
 struct people_rule;
 struct repository_pattern;
 
-/* Set txn and looks_max, and zero the rest. */
+/* Set txn, looks_max and expects_nobody, and zero the rest. */
 struct account_search {
     struct catalog_txn *txn;
     size_t looks_max; /* How often it may look at an account; 0: without limit. */
-    bool is_cut;      /* That was not enough, so its answers mean nothing. */
+    /* Identity providers supply only the people who have logged in, so all lists are complete. */
+    bool expects_nobody;
+    bool is_cut; /* That was not enough, so its answers mean nothing. */
     /* Private. */
     size_t n_looks;
     json_t *approvers; /* The names of all users who may approve somewhere; NULL: not read yet. */
+    json_t *mapped;    /* {GROUP: [USER]} by identity providers; NULL: not read yet. */
 };
 
 void account_search_release(struct account_search *accounts);

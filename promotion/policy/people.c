@@ -2,14 +2,23 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/text/document.h"
+#include "base/text/letters.h"
+#include "promotion/wording/message.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+
+/* A list of people leaves room for a command in the next step of a gate. */
+constexpr size_t USERS_SIZE = 900;
 
 static enum error parse_names(const json_t *object, const char *place, const json_t *groups,
                               struct people_rule *out, struct reason *why)
@@ -75,15 +84,16 @@ static bool has_name(const json_t *users, struct bytes prefix, struct bytes name
     return false;
 }
 
-enum error people_parse(const json_t *object, const char *place, const json_t *groups,
+enum error people_parse(const json_t *object, const char *place, const json_t *document,
                         struct people_rule *out, struct reason *why)
 {
     uint64_t min = 1;
     enum error error = document_number(object, place, "min", 1, DOCUMENT_NAMES_MAX, &min, why);
 
-    *out = (struct people_rule){};
+    *out = (struct people_rule){.pipeline = json_member_bytes(document, "pipeline"),
+                                .states_min = json_object_get(object, "min") != NULL};
     if (error == OK) {
-        error = parse_names(object, place, groups, out, why);
+        error = parse_names(object, place, json_object_get(document, "groups"), out, why);
     }
     if (error != OK) {
         return error;
@@ -103,7 +113,8 @@ enum error people_parse(const json_t *object, const char *place, const json_t *g
 bool approvers_include(struct catalog_txn *txn, const struct people_rule *rule, struct bytes actor)
 {
     struct names groups = {.n = 0};
-    bool is_included = rule->users == NULL || has_name(rule->users, BYTES_NONE, actor);
+    bool is_included = rule->users == NULL || (has_name(rule->users, BYTES_NONE, actor) &&
+                                               !place_is_vacant(txn, rule->pipeline, actor));
     size_t i;
 
     if (is_included || !has_cluster_group(rule->users)) {
@@ -117,21 +128,43 @@ bool approvers_include(struct catalog_txn *txn, const struct people_rule *rule, 
     return is_included;
 }
 
-bool people_confuse_groups(struct catalog_txn *txn, const struct people_rule *rule,
-                           struct bytes actor)
+static bool is_in_cluster_group(struct catalog_txn *txn, struct bytes actor, const char *group)
 {
     struct names groups = {.n = 0};
     bool is_member = false;
 
-    if (rule->group == NULL || approvers_include(txn, rule, actor)) {
-        return false;
-    }
     subject_groups(txn, actor, &groups);
     for (size_t i = 0; i < groups.n && !is_member; i++) {
-        is_member = bytes_equal_string(names_at(&groups, i), rule->group);
+        is_member = bytes_equal_string(names_at(&groups, i), group);
     }
     free(groups.more);
     return is_member;
+}
+
+bool people_explain_exclusion(struct catalog_txn *txn, const struct people_rule *rule,
+                              struct bytes actor, struct reason *why)
+{
+    size_t used = strlen(why->text);
+
+    if (approvers_include(txn, rule, actor)) {
+        return false;
+    }
+    if (has_name(rule->users, BYTES_NONE, actor)) {
+        snprintf(why->text + used, sizeof why->text - used,
+                 "; the pipeline lists a deleted account with this name. To give you its place, an "
+                 "administrator must run: caisson user reinstate " BYTES_FMT,
+                 BYTES_ARG(actor));
+        return true;
+    }
+    if (rule->group != NULL && is_in_cluster_group(txn, actor, rule->group)) {
+        snprintf(why->text + used, sizeof why->text - used,
+                 "; you are in the cluster group %s, but the gate uses the pipeline's own group of "
+                 "that name. To use the cluster group, an administrator must add \"group:%s\" to "
+                 "that list under \"groups\" in the pipeline",
+                 rule->group, rule->group);
+        return true;
+    }
+    return false;
 }
 
 size_t people_add(struct catalog_txn *txn, struct bytes actor, struct bytes *people, size_t n)
@@ -158,30 +191,29 @@ bool people_are_named(const struct people_rule *rule)
     return rule->users != NULL && !has_cluster_group(rule->users);
 }
 
-bool people_may_overlap(const struct people_rule *rule, const struct people_rule *other)
+void people_name(const struct people_rule *rule, char *written, size_t size)
 {
-    bool may = !people_are_named(rule) || !people_are_named(other);
+    char users[USERS_SIZE] = "";
+    size_t used = 0;
 
-    for (size_t i = 0; i < json_array_size(rule->users) && !may; i++) {
-        may = has_name(other->users, BYTES_NONE, name_at(rule->users, i));
+    if (rule->group != NULL || rule->users == NULL) {
+        message_append(written, size,
+                       rule->group != NULL ? MESSAGE(SAY_GROUP, rule->group)
+                                           : MESSAGE(SAY_ANY_APPROVER));
+        return;
     }
-    return may;
+    for (size_t i = 0; i < json_array_size(rule->users) && used < sizeof users; i++) {
+        used += (size_t)snprintf(users + used, sizeof users - used, "%s%.64s", i > 0 ? ", " : "",
+                                 json_string_value(json_array_get(rule->users, i)));
+    }
+    letters_mark_cut(users, sizeof users);
+    message_append(written, size, MESSAGE(SAY_QUOTE, users));
 }
 
 void people_describe(const struct people_rule *rule, char *text, size_t size)
 {
-    size_t used = 0, i;
+    char written[MESSAGE_SIZE] = "";
 
-    if (rule->group != NULL) {
-        snprintf(text, size, "group %.64s", rule->group);
-        return;
-    }
-    if (rule->users == NULL) {
-        snprintf(text, size, "people who may approve there");
-        return;
-    }
-    for (i = 0; i < json_array_size(rule->users) && used < size; i++) {
-        used += (size_t)snprintf(text + used, size - used, "%s%.64s", i > 0 ? ", " : "",
-                                 json_string_value(json_array_get(rule->users, i)));
-    }
+    people_name(rule, written, sizeof written);
+    sentence_write(bytes_of_string(written), text, size);
 }

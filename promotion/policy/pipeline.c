@@ -7,7 +7,6 @@
 #include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
-#include "base/text/field_name.h"
 #include "promotion/evidence/trust_verify.h"
 #include "store/catalog/replay.h"
 
@@ -62,37 +61,6 @@ void pipeline_write(const struct pipeline *pipeline, struct buffer *out)
     json_write(out, pipeline->document);
 }
 
-/* A denied license must be a single one: an expression of several would never match. */
-static enum error check_licenses(const json_t *gates, struct reason *why)
-{
-    const json_t *gate, *license;
-    enum error error = OK;
-    size_t i, k;
-
-    json_array_foreach(gates, i, gate)
-    {
-        json_array_foreach(json_object_get(gate, "denyLicenses"), k, license)
-        {
-            const char *text = json_string_value(license);
-
-            if (text != NULL && (strstr(text, " AND ") != NULL || strstr(text, " OR ") != NULL)) {
-                return fail(
-                    why, ERROR_INVALID,
-                    "gate %.64s: %s: \"%.100s\" is more than one license; list each by itself",
-                    json_member_string(gate, "id"), field_name("denyLicenses"), text);
-            }
-            if (text != NULL && (strcmp(text, "NOASSERTION") == 0 || strcmp(text, "NONE") == 0)) {
-                return fail(why, ERROR_INVALID,
-                            "gate %.64s: %s: %s means that an SBOM names no license, and is never "
-                            "found; leave it out",
-                            json_member_string(gate, "id"), field_name("denyLicenses"), text);
-            }
-        }
-        error = error == OK ? check_licenses(json_object_get(gate, "gates"), why) : error;
-    }
-    return error;
-}
-
 enum error pipeline_duration(unsigned level, const json_t *object, const char *place,
                              const char *key, uint64_t *ms, struct reason *why)
 {
@@ -140,18 +108,9 @@ const char *pipeline_offset_time(const struct pipeline *pipeline)
 
 enum error pipeline_check_keys(const struct pipeline *pipeline, struct reason *why)
 {
-    const json_t *stages = json_object_get(pipeline->document, "stages"), *stage;
     struct trust *trust = NULL;
     enum error error = OK;
-    size_t i;
 
-    json_array_foreach(stages, i, stage)
-    {
-        error = error == OK ? check_licenses(json_object_get(stage, "gates"), why) : error;
-    }
-    if (error != OK) {
-        return error;
-    }
     if (pipeline->trust != NULL) {
         error = trust_open(pipeline->trust, 0, &trust, why);
         trust_free(trust);

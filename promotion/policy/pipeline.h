@@ -67,7 +67,8 @@ struct stage {
     /* The repository for receipts (promotion/receipts/stage_receipts.h), or empty. */
     struct bytes receipts;
     bool is_promotion_only;
-    bool is_forward_only;     /* The pipeline's setting: promotion/evaluation/history_check.h. */
+    /* The pipeline's setting forward_only, and whether it states one: stage_is_forward_only(). */
+    bool says_forward_only, states_forward_only;
     bool is_remote;           /* Filled by a remote (store/catalog/remotes/remotes.h). */
     const struct stage *from; /* NULL if images enter the pipeline at this stage. */
     /* If "from" is a list: its further stages, which must have the images too. */
@@ -84,7 +85,7 @@ struct stage {
     /* The tags that promotions may set. If both are NULL, any tag is allowed. */
     const char *version;
     const json_t *channels;
-    /* The tag that promotions set by themselves (promotion/releases/stage_channel.h), or NULL. */
+    /* The tag that promotions set by themselves (promotion/releases/entering.h), or NULL. */
     const char *channel;
     uint64_t keep_revisions; /* Number of earlier images of each tag that are kept. */
     enum supersede supersede;
@@ -120,7 +121,7 @@ struct pipeline *pipeline_new(json_t *document, size_t n_stages);
 enum error pipeline_duration(unsigned level, const json_t *object, const char *place,
                              const char *key, uint64_t *ms, struct reason *why);
 
-/* Checks that the keys of a new document are readable and that its denied licenses can match.
+/* Checks that the keys of a new document are readable.
  * Otherwise returns ERROR_INVALID. pipeline_parse() does not check this, because it runs in
  * apply and also reads old documents. */
 enum error pipeline_check_keys(const struct pipeline *pipeline, struct reason *why);

@@ -5,6 +5,8 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "base/text/name.h"
+#include "promotion/policy/kept_meanings.h"
+#include "promotion/policy/listed_accounts.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/result_scope.h"
@@ -139,6 +141,7 @@ uint64_t policy_save(const struct command_context *context, const struct pipelin
     struct table_key key;
     uint64_t number;
 
+    listed_accounts_replace(context->txn, name, pipeline->document);
     number = policy_find(context->txn, name, &before) == OK ? before.number + 1 : 1;
     while (policy_find_number(context->txn, name, number, &before) == OK) {
         number++; /* A deleted pipeline with this name has used the number. */
@@ -169,6 +172,8 @@ void policy_remove(struct catalog_txn *txn, struct bytes name)
 {
     struct table_key key = key_of_names(BYTES_LITERAL("p"), name);
 
+    listed_accounts_replace(txn, name, NULL);
+    kept_meanings_store(txn, name, BYTES_NONE);
     (void)table_delete(txn, TABLE_PIPELINES, table_key_view(&key));
     catalog_set_rules(txn, name, NULL, NULL, NULL, 0);
 }

@@ -13,6 +13,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -110,6 +111,22 @@ unsigned policy_change_count(struct catalog_txn *txn, const struct policy_change
     return (unsigned)n;
 }
 
+struct people_setting policy_change_setting(const struct pipeline *pipeline)
+{
+    return (struct people_setting){"", "", &pipeline->changes, 1, pipeline->changes.states_min};
+}
+
+unsigned policy_change_quorum(struct catalog_txn *txn, const struct pipeline *pipeline)
+{
+    const struct people_setting vote = policy_change_setting(pipeline);
+
+    if (pipeline->changes.min == 0 || vote.is_stated ||
+        (txn != NULL && (catalog_level(txn) < LEVEL_12 || kept_meanings_have(txn, &vote)))) {
+        return pipeline->changes.min;
+    }
+    return CHANGE_QUORUM_DEFAULT;
+}
+
 json_t *policy_change_people(const struct policy_change *change)
 {
     json_t *people = json_array();
@@ -190,8 +207,7 @@ void policy_change_drop(struct catalog_txn *txn, struct bytes name)
     (void)table_delete(txn, TABLE_PIPELINES, table_key_view(&key));
 }
 
-enum error policy_changes_parse(const json_t *object, const json_t *groups, struct pipeline *out,
-                                struct reason *why)
+enum error policy_changes_parse(const json_t *object, struct pipeline *out, struct reason *why)
 {
     static const char *const allowed[] = {"group", "users", "min", "expire", NULL};
     enum error error;
@@ -202,7 +218,7 @@ enum error policy_changes_parse(const json_t *object, const json_t *groups, stru
     out->changes_ms = EXPIRE_DEFAULT_MS;
     error = document_check_members(object, "changes", allowed, NULL, why);
     if (error == OK) {
-        error = people_parse(object, "changes", groups, &out->changes, why);
+        error = people_parse(object, "changes", out->document, &out->changes, why);
     }
     if (error == OK && out->changes.users == NULL) {
         error = fail(why, ERROR_INVALID,

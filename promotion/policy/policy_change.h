@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/text/name.h"
+#include "promotion/policy/kept_meanings.h"
 
 #include <jansson.h>
 
@@ -19,11 +20,12 @@ struct catalog_txn;
 struct command_context;
 struct command_id;
 struct outcome;
-struct people_rule;
 struct pipeline;
 struct table_key;
 
 constexpr int CHANGE_PEOPLE_MAX = 64;
+/* The default of "min" from LEVEL_12 on. The author's own vote counts, so one is no control. */
+constexpr unsigned CHANGE_QUORUM_DEFAULT = 2;
 
 struct policy_change {
     struct digest revision, base; /* The digests of the new document and of the one it replaces. */
@@ -50,6 +52,12 @@ bool policy_change_has_lapsed(struct catalog_txn *txn, const struct policy_chang
  * From ACCOUNT_LEVEL on, removed accounts do not count. */
 unsigned policy_change_count(struct catalog_txn *txn, const struct policy_change *change,
                              const struct people_rule *rule);
+/* The number of people who must agree to a change of this pipeline; 0: it has no vote. Ask this
+ * instead of changes.min, which is 1 if the document omits it. txn: NULL to ask about a new
+ * pipeline in a cluster at the newest level. */
+unsigned policy_change_quorum(struct catalog_txn *txn, const struct pipeline *pipeline);
+/* The vote of a pipeline that has one. It borrows from the pipeline. */
+struct people_setting policy_change_setting(const struct pipeline *pipeline);
 /* The names of those who agreed, as a new array. */
 json_t *policy_change_people(const struct policy_change *change);
 /* In apply: add or renew the actor's agreement. False: the outcome has failed. */
@@ -66,8 +74,7 @@ void policy_change_put(struct catalog_txn *txn, const struct table_key *key,
 
 /* Parse a document's "changes": {"group" or "users", "min", "expire": default "168h"}; object may
  * be NULL. ERROR_INVALID with a sentence. */
-enum error policy_changes_parse(const json_t *object, const json_t *groups, struct pipeline *out,
-                                struct reason *why);
+enum error policy_changes_parse(const json_t *object, struct pipeline *out, struct reason *why);
 
 /* Result of pipeline.put and pipeline.decide, and of any pending change that waits. */
 struct policy_result {

@@ -58,3 +58,40 @@ size_t reporters_count_gates(const struct policy_record *policy, struct bytes st
     json_decref(document);
     return n;
 }
+
+static bool has_check(const json_t *gates, struct bytes context)
+{
+    const json_t *gate, *wanted;
+    size_t i, k;
+
+    json_array_foreach(gates, i, gate)
+    {
+        const char *mode = json_member_string(gate, "mode");
+
+        if (mode != NULL && strcmp(mode, "enforce") != 0) {
+            continue;
+        }
+        json_array_foreach(json_object_get(gate, "contexts"), k, wanted)
+        {
+            if (bytes_equal(json_member_bytes(wanted, "name"), context)) {
+                return true;
+            }
+        }
+        if (has_check(json_object_get(gate, "gates"), context)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool reporters_check_is_repeated(const json_t *pipeline, struct bytes context)
+{
+    const json_t *stage;
+    size_t n = 0, i;
+
+    json_array_foreach(json_object_get(pipeline, "stages"), i, stage)
+    {
+        n += has_check(json_object_get(stage, "gates"), context);
+    }
+    return n > 1;
+}

@@ -15,5 +15,8 @@ bool reporters_include(const json_t *reporters, struct bytes reporter);
  * name, only the gates of that stage count. */
 size_t reporters_count_gates(const struct policy_record *policy, struct bytes stage,
                              struct bytes context, struct bytes reporter);
+/* True if the enforced gates of several stages require the check. pipeline: a document, which need
+ * not be valid. */
+bool reporters_check_is_repeated(const json_t *pipeline, struct bytes context);
 
 #endif

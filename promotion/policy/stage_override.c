@@ -28,7 +28,7 @@ static enum error check_people(const struct people_rule *people, const char *pla
     return OK;
 }
 
-enum error stage_override_parse(const json_t *object, const json_t *groups, unsigned level,
+enum error stage_override_parse(const json_t *object, const json_t *document, unsigned level,
                                 struct stage *out, struct reason *why)
 {
     static const char *const allowed[] = {"group", "users", "min", "ttl", NULL};
@@ -46,7 +46,7 @@ enum error stage_override_parse(const json_t *object, const json_t *groups, unsi
         error = document_bool(object, place, "freezes", &out->overrides_freezes, why);
     }
     if (error == OK) {
-        error = people_parse(object, place, groups, &out->override, why);
+        error = people_parse(object, place, document, &out->override, why);
     }
     if (error == OK) {
         error = check_people(&out->override, place, why);

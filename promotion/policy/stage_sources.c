@@ -2,6 +2,8 @@
 
 #include "promotion/policy/pipeline.h"
 
+#include <string.h>
+
 const struct stage *stage_source_at(const struct stage *stage, size_t i)
 {
     return i == 0 ? stage->from : i <= stage->n_also_from ? stage->also_from[i - 1] : NULL;
@@ -83,9 +85,29 @@ void stage_add_also_from(const struct stage *stage, json_t *view)
     }
 }
 
-const char *stage_document_from(const json_t *stage)
+const char *stage_document_write(const json_t *stages, size_t i)
 {
-    const json_t *from = json_object_get(stage, "from");
+    const json_t *stage = json_array_get(stages, i), *write = json_object_get(stage, "write");
+
+    if (write != NULL) {
+        return json_string_value(write);
+    }
+    return i > 0 || json_object_get(stage, "from") != NULL ? "promotion-only" : "open";
+}
+
+const json_t *stage_document_sources(const json_t *stages, size_t i)
+{
+    const json_t *from = json_object_get(json_array_get(stages, i), "from");
+    const char *write = stage_document_write(stages, i);
+
+    return from == NULL && i > 0 && write != NULL && strcmp(write, "promotion-only") == 0
+               ? json_object_get(json_array_get(stages, i - 1), "name")
+               : from;
+}
+
+const char *stage_document_from(const json_t *stages, size_t i)
+{
+    const json_t *from = stage_document_sources(stages, i);
 
     return json_string_value(json_is_array(from) ? json_array_get(from, 0) : from);
 }

@@ -22,8 +22,19 @@ bool stage_is_final(const struct pipeline *pipeline, const struct stage *stage);
 /* Adds "also_from", the names of the sources after the first, to the JSON view of a stage that has
  * several. */
 void stage_add_also_from(const struct stage *stage, json_t *view);
-/* Returns the name of the first source of a stage in a pipeline's document, or NULL if it has none.
- * The name is borrowed from the document. */
-const char *stage_document_from(const json_t *stage);
+
+/* What a stage's "write" and "from" mean if they are omitted. A stage without either follows the
+ * one before it, and is promotion-only; the first one is open. A stage that states "open" or
+ * "remote" has only the sources that it names. node/serve/page/gates.js has the same rule.
+ *
+ * stages: the list in a pipeline's document, which need not be valid. i: the stage's index in it.
+ * The results are borrowed from the document, or static. */
+
+/* NULL if "write" is no string. */
+const char *stage_document_write(const json_t *stages, size_t i);
+/* A name or a list of names, or NULL if the stage has no source. */
+const json_t *stage_document_sources(const json_t *stages, size_t i);
+/* The name of the first source, or NULL if there is none. */
+const char *stage_document_from(const json_t *stages, size_t i);
 
 #endif

@@ -14,6 +14,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 
@@ -160,10 +161,15 @@ enum error stage_channel_parse(const json_t *value, unsigned level, struct stage
     return OK;
 }
 
-/* With a channel, all promotions compete for one tag, even those of different lines. */
-bool stage_keeps_order(const struct stage *stage)
+bool stage_is_forward_only(struct catalog_txn *txn, const struct stage *stage)
 {
-    return stage->is_forward_only || stage->channel != NULL;
+    return stage->states_forward_only ? stage->says_forward_only : catalog_level(txn) >= LEVEL_12;
+}
+
+/* With a channel, all promotions compete for one tag, even those of different lines. */
+bool stage_keeps_order(struct catalog_txn *txn, const struct stage *stage)
+{
+    return stage_is_forward_only(txn, stage) || stage->channel != NULL;
 }
 
 /* --- tags ------------------------------------------------------------------------------------- */
@@ -203,6 +209,19 @@ static bool is_channel(const struct stage *stage, struct bytes tag)
 bool stage_tag_is_version(struct catalog_txn *txn, const struct stage *stage, struct bytes tag)
 {
     return !is_channel(stage, tag) && is_version(txn, stage, tag);
+}
+
+bool stage_tag_is_fixed(const struct stage *stage, struct bytes tag)
+{
+    const struct stage *first = stage;
+    struct version version;
+
+    while (first->from != NULL) {
+        first = first->from;
+    }
+    return stage->is_promotion_only && !first->is_remote && tag.size > 0 &&
+           !is_channel(stage, tag) && version_parse(tag, &version) && version.n >= 3 &&
+           version.maturity != VERSION_SNAPSHOT;
 }
 
 bool pipeline_tag_is_version(struct catalog_txn *txn, const struct pipeline *pipeline,
@@ -334,6 +353,41 @@ static bool is_short_tag(struct catalog_txn *txn, const struct stage *stage,
                           was_whole(&tag, item->target));
 }
 
+/* A tag that moved before the rule existed keeps its last image. */
+static enum error check_fixed(struct catalog_txn *txn, const struct stage *stage,
+                              const struct promotion_item *item, struct bytes tag,
+                              const char **code, struct reason *why)
+{
+    struct version whole, version;
+    struct tag_interval last;
+    char other[DIGEST_TEXT_MAX];
+
+    if (!stage_tag_is_fixed(stage, tag) || catalog_level(txn) < LEVEL_12 ||
+        !version_parse(tag, &version)) {
+        return OK;
+    }
+    for (size_t i = 0; i < item->n_tags; i++) {
+        if (version_parse(item->tags[i].name, &whole) && version_abbreviates(&version, &whole)) {
+            return OK; /* 1.2.3 moves beside 1.2.3.4. */
+        }
+    }
+    INTERVAL_FOR_EACH_BACK (last, txn, item->target, tag, 1) {
+        if (!digest_equal(&last.digest, &item->root)) {
+            digest_format(&last.digest, other);
+            *code = "VERSION_TAKEN";
+            return fail(why, ERROR_CONFLICT,
+                        BYTES_FMT
+                        ":" BYTES_FMT " is %.19s%s, and a full version never moves to "
+                        "another image: release this one under a new, higher version, or as a "
+                        "rebuild such as " BYTES_FMT "-r1",
+                        BYTES_ARG(item->target), BYTES_ARG(tag), other,
+                        names_part(txn, item, tag) ? ", which is only a part of this index" : "",
+                        BYTES_ARG(tag));
+        }
+    }
+    return OK;
+}
+
 /* reads_source: the image's version in the source counts, because it will follow by itself. */
 static enum error check_tag(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion_item *item, struct bytes tag, bool reads_source,
@@ -356,7 +410,7 @@ static enum error check_tag(struct catalog_txn *txn, const struct stage *stage,
                     BYTES_ARG(item->target), BYTES_ARG(tag), other);
     }
     if (stage->version == NULL && stage->channels == NULL) {
-        return OK;
+        return check_fixed(txn, stage, item, tag, code, why);
     }
     if (!is_version(txn, stage, tag)) {
         *code = "TAG_NOT_ALLOWED";

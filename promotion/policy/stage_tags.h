@@ -16,11 +16,11 @@
  * but only from the one that the plan expects (the tags of every promotion are compared before they
  * are set). From LEVEL_10 on, so does a short tag such as 1.2 on an image with the version
  * 1.2.4, unless it was the version of an earlier image. Other tags are refused. Without "tags", a
- * stage takes any.
+ * stage takes any, but see stage_tag_is_fixed().
  *
  *   "channel": "stable"
  *
- * From LEVEL_11 on, promotions move this tag by themselves (promotion/releases/stage_channel.h).
+ * From LEVEL_11 on, promotions move this tag by themselves (promotion/releases/entering.h).
  *
  *   "supersede": "supersede-pending" or "fail"
  *
@@ -42,8 +42,10 @@ enum error stage_supersede_parse(const json_t *value, struct stage *out, struct 
 enum error stage_channel_parse(const json_t *value, unsigned level, struct stage *out,
                                struct reason *why);
 
+/* Does the check "history" refuse what goes backward? That is the default from LEVEL_12 on. */
+bool stage_is_forward_only(struct catalog_txn *txn, const struct stage *stage);
 /* Does no promotion to the stage close that of a later release? */
-bool stage_keeps_order(const struct stage *stage);
+bool stage_keeps_order(struct catalog_txn *txn, const struct stage *stage);
 
 /* Read the version that a tag names. Below LEVEL_3, tags with build metadata are not
  * versions. */
@@ -52,7 +54,10 @@ bool tag_version(struct catalog_txn *txn, enum version_scheme scheme, struct byt
 
 /* Is the tag one of the stage's versions, which name one image for ever? */
 bool stage_tag_is_version(struct catalog_txn *txn, const struct stage *stage, struct bytes tag);
-/* The same for any stage of the pipeline. */
+/* Is it a full version such as 1.4.0, which never moves in this stage from LEVEL_12 on? Pipelines
+ * that begin at a remote are exempt, because upstreams rebuild their versions. */
+bool stage_tag_is_fixed(const struct stage *stage, struct bytes tag);
+/* Like stage_tag_is_version(), for any stage of the pipeline. */
 bool pipeline_tag_is_version(struct catalog_txn *txn, const struct pipeline *pipeline,
                              struct bytes tag);
 

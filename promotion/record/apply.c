@@ -31,7 +31,7 @@ void apply_answer(struct outcome *outcome, struct bytes id, enum error error, co
     pack_string(&outcome->body, id);
     pack_uint(&outcome->body, error);
     pack_text(&outcome->body, code);
-    pack_text(&outcome->body, text);
+    pack_string(&outcome->body, bytes_slice(bytes_of_string(text), 0, PROMOTION_REFUSAL_MAX));
     pack_bool(&outcome->body, is_repeat);
 }
 

@@ -30,6 +30,8 @@ void apply_promotion_automatic(const struct command_context *context, struct unp
                                struct outcome *outcome);
 void apply_promotion_await(const struct command_context *context, struct unpacker *body,
                            struct outcome *outcome);
+void apply_promotion_sync_evidence(const struct command_context *context, struct unpacker *body,
+                                   struct outcome *outcome);
 void apply_webhook_answer(const struct command_context *context, struct unpacker *body,
                           struct outcome *outcome);
 void apply_attachment_merge(const struct command_context *context, struct unpacker *body,
@@ -92,8 +94,6 @@ void apply_voted_scanner_set(const struct command_context *context, struct unpac
                              struct outcome *outcome);
 void apply_collect_after_holds(const struct command_context *context, struct unpacker *body,
                                struct outcome *outcome);
-void apply_scan_record_with_news(const struct command_context *context, struct unpacker *body,
-                                 struct outcome *outcome);
 
 /* Apply a command by the row of store/ that one of promotion/ replaces. */
 void apply_by_store(const struct command_context *context, enum command_kind kind,

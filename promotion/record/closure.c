@@ -9,6 +9,8 @@
 #include "base/pack.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/record/layer_forms.h"
+#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/image_depth.h"
@@ -16,6 +18,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/walk_budget.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 
@@ -347,10 +350,16 @@ struct gated_images {
     size_t n_visits;
 };
 
+static struct closure_entry *entry_of(const struct closure *closure, const struct digest *digest)
+{
+    struct closure_entry key = {.digest = *digest};
+
+    return bsearch(&key, closure->entries, closure->n, sizeof key, compare_entries);
+}
+
 static void visit_gated(void *data, const struct image_manifest *manifest)
 {
     struct gated_images *images = data;
-    struct closure_entry key = {.digest = *manifest->digest};
     const struct closure_entry *entry;
 
     images->n_visits++;
@@ -358,22 +367,128 @@ static void visit_gated(void *data, const struct image_manifest *manifest)
     if (!manifest->is_root && strcmp(manifest->platform, "unknown/unknown") == 0) {
         return;
     }
-    entry =
-        bsearch(&key, images->closure->entries, images->closure->n, sizeof key, compare_entries);
+    entry = entry_of(images->closure, manifest->digest);
     if (entry != NULL) {
         images->is_gated[entry - images->closure->entries] = true;
     }
 }
 
+/* Podman takes any config in a manifest of Docker's format. */
+bool closure_has_image_config(const struct manifest_record *manifest)
+{
+    return artifact_may_run(manifest) ||
+           bytes_equal_string(manifest->media_type,
+                              "application/vnd.docker.distribution.manifest.v2+json");
+}
+
+/* Helm, Flux and the runtimes of WebAssembly go by these types, which signers and scanners never
+ * use. */
+static bool is_deployable(const struct manifest_record *manifest)
+{
+    static const char *const types[] = {"chart",
+                                        ARTIFACT_DEPLOYABLE,
+                                        "application/vnd.cncf.flux.config.v1+json",
+                                        "application/vnd.module.wasm.config.v1+json",
+                                        "application/vnd.wasm.config.v0+json",
+                                        "application/vnd.wasm.config.v1+json"};
+
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        if (artifact_is_taken_as(manifest, bytes_of_string(types[i]))) {
+            return true;
+        }
+    }
+    /* The layers of a manifest from an earlier release lack the note. */
+    return artifact_is_deployable_part(manifest->artifact_type);
+}
+
+/* Can an engine run the manifest, by what is known of its layers? Marks those that are unread. An
+ * image without layers has nothing to run, and some tools attach one to carry annotations. */
+static bool can_run(struct catalog_txn *txn, const struct manifest_record *manifest,
+                    struct closure *closure)
+{
+    struct reference ref;
+
+    if (catalog_level(txn) < LEVEL_12) {
+        return manifest_is_runnable(manifest);
+    }
+    if (manifest_is_runnable(manifest) || is_deployable(manifest)) {
+        return true;
+    }
+    if (!closure_has_image_config(manifest)) {
+        return false;
+    }
+    REFERENCE_FOR_EACH (ref, manifest) {
+        struct closure_entry *layer;
+        enum layer_form form;
+
+        if (ref.kind != REFERENCE_LAYER) {
+            continue;
+        }
+        layer = entry_of(closure, &ref.digest); /* NULL: a foreign layer. */
+        form = layer != NULL ? layer_form_find(txn, &layer->digest, layer->size) : LAYER_ARCHIVE;
+        if (form == LAYER_ARCHIVE) {
+            return true;
+        }
+        if (form == LAYER_UNREAD && !layer->is_unread) {
+            layer->is_unread = true;
+            closure->n_unread++;
+        }
+    }
+    return false;
+}
+
+constexpr size_t DISGUISED_NAMED_MAX = 4;
+
+/* The attachments that can run. */
+struct disguised {
+    struct digest first[DISGUISED_NAMED_MAX];
+    size_t n;
+    bool is_deployable; /* The first one is. */
+};
+
+/* Names as many as the sentence has room for, in full, because people have to delete them. */
+static enum error refuse_disguised(struct catalog_txn *txn, struct bytes source,
+                                   const struct disguised *found, struct reason *why)
+{
+    constexpr size_t ROOM = sizeof why->text - sizeof " and 1000000 more";
+    char digest[DIGEST_TEXT_MAX], text[sizeof why->text];
+    size_t used, n;
+
+    digest_format(&found->first[0], digest);
+    if (catalog_level(txn) < LEVEL_12) {
+        return fail(why, ERROR_INVALID,
+                    "%s in %.*s is attached as evidence, but is an image that no gate would look "
+                    "at: delete it there, or promote it by itself",
+                    digest, BYTES_ARG(source));
+    }
+    snprintf(text, sizeof text,
+             "%s in %.*s is attached as evidence, but is %s that would bypass the gates: delete it "
+             "there, or promote it separately%s",
+             digest, BYTES_ARG(source),
+             found->is_deployable ? "a chart, module or Flux artifact" : "a runnable image",
+             found->n > 1 ? "; the same goes for" : "");
+    used = strlen(text);
+    for (n = 1; n < found->n && n < DISGUISED_NAMED_MAX; n++) {
+        digest_format(&found->first[n], digest);
+        if (used + strlen(", ") + strlen(digest) > ROOM) {
+            break;
+        }
+        used +=
+            (size_t)snprintf(text + used, sizeof text - used, "%s %s", n > 1 ? "," : "", digest);
+    }
+    return n == found->n
+               ? fail(why, ERROR_INVALID, "%s", text)
+               : fail(why, ERROR_INVALID, "%s%s %zu more", text, n > 1 ? " and" : "", found->n - n);
+}
+
 enum error closure_check_images(struct catalog_txn *txn, struct bytes source, struct bytes target,
-                                const struct digest *root, const struct closure *closure,
+                                const struct digest *root, struct closure *closure,
                                 size_t *n_visits, struct reason *why)
 {
     struct gated_images images = {closure, memory_zero_array(closure->n, sizeof(bool)), 0};
-    struct manifest_record record;
-    char digest[DIGEST_TEXT_MAX];
+    struct manifest_record record, held;
+    struct disguised found = {};
     enum error error = OK;
-    size_t i;
 
     if (root != NULL) {
         /* The closure has only measured the shortest path to each manifest. */
@@ -381,24 +496,29 @@ enum error closure_check_images(struct catalog_txn *txn, struct bytes source, st
         /* Images that the walk does not reach count as unchecked, and are refused below. */
         (void)image_walk(txn, source, root, visit_gated, &images);
     }
-    for (i = 0; i < closure->n && error == OK; i++) {
+    for (size_t i = 0; i < closure->n && error == OK; i++) {
         const struct closure_entry *entry = &closure->entries[i];
 
         if ((entry->roles & CLOSURE_MANIFEST) == 0 || images.is_gated[i] ||
             catalog_manifest(txn, source, &entry->digest, &record) != OK ||
-            !manifest_is_runnable(&record) ||
-            catalog_manifest(txn, target, &entry->digest, &record) == OK) {
+            catalog_manifest(txn, target, &entry->digest, &held) == OK ||
+            !can_run(txn, &record, closure)) {
             continue;
         }
-        digest_format(&entry->digest, digest);
-        error = fail(why, ERROR_INVALID,
-                     "%s in %.*s is attached as evidence, but is an image that no gate would look "
-                     "at: delete it there, or promote it by itself",
-                     digest, BYTES_ARG(source));
+        if (found.n == 0) {
+            found.is_deployable = is_deployable(&record);
+        }
+        if (found.n < DISGUISED_NAMED_MAX) {
+            found.first[found.n] = entry->digest;
+        }
+        found.n++;
+        if (catalog_level(txn) < LEVEL_12) {
+            break;
+        }
     }
     free(images.is_gated);
     if (n_visits != NULL) {
         *n_visits += images.n_visits;
     }
-    return error;
+    return found.n > 0 ? refuse_disguised(txn, source, &found, why) : error;
 }

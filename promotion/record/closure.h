@@ -17,6 +17,7 @@
  * in which they were found. */
 
 struct catalog_txn;
+struct manifest_record;
 
 /* Room for the largest manifest that a push takes, and for the largest index with six digests for
  * each of its images. A proof stores them all in one record (promotion/record/proof.c). */
@@ -43,6 +44,7 @@ struct closure_entry {
     struct digest digest;
     uint64_t size;
     unsigned roles;
+    bool is_unread; /* Set by closure_check_images(). */
 };
 
 /* A tag of the tag schemes that moves along. */
@@ -59,6 +61,7 @@ struct closure {
     uint64_t bytes;     /* Sum of the sizes. */
     struct digest hash; /* Over entries and tags: equal closures, equal hash. */
     size_t edges;       /* References followed to find it. */
+    size_t n_unread;    /* Entries with is_unread. */
     /* Private. */
     size_t capacity, tags_capacity;
     size_t *slots; /* Open-addressed index from digest to entry, while it is built. */
@@ -71,12 +74,18 @@ enum error closure_find(struct catalog_txn *txn, struct bytes repository, const 
                         struct closure *out, struct reason *why);
 void closure_release(struct closure *closure);
 
+/* True if some engine would run the manifest, provided that its layers are archives. */
+bool closure_has_image_config(const struct manifest_record *manifest);
+
 /* Gates check only the images that the root names. Everything else in the closure must be evidence,
  * not runnable images; otherwise ERROR_INVALID with a sentence. Content that the target already
  * holds is allowed. root NULL: gates check none of it. The manifests that each gate checks are
- * added to *n_visits, unless that is NULL. ERROR_TOO_LARGE: as for image_check_depth(). */
+ * added to *n_visits, unless that is NULL. ERROR_TOO_LARGE: as for image_check_depth().
+ *
+ * From LEVEL_12 on, the content of layers decides, too (layer_forms.h). Those that a node still has
+ * to read are marked with is_unread, and the closure must not move while there are any. */
 enum error closure_check_images(struct catalog_txn *txn, struct bytes source, struct bytes target,
-                                const struct digest *root, const struct closure *closure,
+                                const struct digest *root, struct closure *closure,
                                 size_t *n_visits, struct reason *why);
 
 #endif

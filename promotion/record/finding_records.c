@@ -11,14 +11,16 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
+#include "store/catalog/scans/scan_blob.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
 /* TABLE_EVIDENCE: subject, revision of the keys, evidence -> [time, verifier, facts, refusals(,
- * true)]; and under "v" the newest verifier revision in use: findings of older ones no longer count
- * at any member. Under "s", statement -> the time when a signed statement was first pushed; kept
- * for ever, since it could be pushed again at any time.
+ * true(, [report]))]; and under "v" the newest verifier revision in use: findings of older ones no
+ * longer count at any member. Under "s", statement -> the time when a signed statement was first
+ * pushed; kept for ever, since it could be pushed again at any time.
  *
  * TABLE_EVIDENCE_AGES: time, the key above -> "-": the order in which to delete records. Each new
  * record deletes up to FORGET_MAX old ones, so that no command has to delete many. */
@@ -70,23 +72,27 @@ static void age_key(uint64_t time_ms, struct bytes record, struct table_key *key
 static void read_record(struct bytes value, struct evidence_finding *out)
 {
     struct unpacker in;
-    bool has_mark;
+    size_t n;
 
     unpack_start(&in, value);
-    has_mark = unpack_array(&in) == 5;
+    n = unpack_array(&in);
     out->time_ms = unpack_uint(&in);
     out->verifier_revision = unpack_uint(&in);
     out->facts = unpack_raw(&in);
     out->refusals = unpack_raw(&in);
-    out->is_scoped = has_mark && unpack_bool(&in);
+    out->is_scoped = n >= 5 && unpack_bool(&in);
+    out->reports = n >= 6 ? unpack_raw(&in) : BYTES_NONE;
     CHECK(unpack_end(&in) == OK);
 }
 
 uint64_t finding_newest_verifier(struct catalog_txn *txn)
 {
     uint64_t used = number_get(txn, TABLE_EVIDENCE, verifier_key);
+    uint64_t of_level = catalog_level(txn) >= LEVEL_12 ? EVIDENCE_LEVEL_12_VERIFIER
+                        : replays_below(txn, LEVEL_11) ? 0
+                                                       : LEVEL_11_VERIFIER;
 
-    return !replays_below(txn, LEVEL_11) && used < LEVEL_11_VERIFIER ? LEVEL_11_VERIFIER : used;
+    return used > of_level ? used : of_level;
 }
 
 static bool is_over(struct catalog_txn *txn, const struct evidence_finding *finding,
@@ -94,6 +100,24 @@ static bool is_over(struct catalog_txn *txn, const struct evidence_finding *find
 {
     return stamp_age(txn, finding->time_ms, now_ms) >= FINDING_KEPT_MS ||
            finding->verifier_revision < finding_newest_verifier(txn);
+}
+
+static bool report_next(struct unpacker *in, struct digest *out)
+{
+    unpack_digest(in, out);
+    return unpack_status(in) == OK;
+}
+
+static bool has_lost_report(struct catalog_txn *txn, const struct evidence_finding *finding)
+{
+    struct digest report;
+
+    PACKED_FOR_EACH (report, finding->reports, report_next) {
+        if (scan_blob_is_lost(txn, &report)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 enum error finding_find(struct catalog_txn *txn, const struct finding_place *place, uint64_t now_ms,
@@ -110,7 +134,7 @@ enum error finding_find(struct catalog_txn *txn, const struct finding_place *pla
     }
     *out = (struct evidence_finding){.evidence = place->evidence};
     read_record(value, out);
-    return is_over(txn, out, now_ms) ? ERROR_NOT_FOUND : OK;
+    return is_over(txn, out, now_ms) || has_lost_report(txn, out) ? ERROR_NOT_FOUND : OK;
 }
 
 struct table_cursor finding_cursor(struct catalog_txn *txn, const struct digest *subject,
@@ -168,6 +192,31 @@ void finding_visit(struct catalog_txn *txn, const struct digest *subject, uint64
     }
 }
 
+bool finding_search_report(struct catalog_txn *txn, const struct digest *report, size_t max,
+                           bool (*visit)(void *data, const struct digest *subject), void *data)
+{
+    struct evidence_finding finding;
+    struct digest subject, used;
+    struct bytes value;
+
+    ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_EVIDENCE_AGES, BYTES_NONE)) {
+        struct bytes key = row.key;
+
+        if (max-- == 0) {
+            return false;
+        }
+        (void)key_take_number(&key);
+        CHECK(table_get(txn, TABLE_EVIDENCE, key, &value) == OK && take_digest(&key, &subject));
+        read_record(value, &finding);
+        PACKED_FOR_EACH (used, finding.reports, report_next) {
+            if (digest_equal(&used, report) && !visit(data, &subject)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 uint64_t finding_trust_number(const struct digest *trust)
 {
     uint64_t number = 0;
@@ -207,6 +256,26 @@ static enum error make_room(struct catalog_txn *txn, const struct finding_place 
     return OK;
 }
 
+/* End the uses of reports by the record under the key, if there is one. */
+static void release_reports(struct catalog_txn *txn, struct bytes key)
+{
+    struct evidence_finding finding;
+    struct digest report;
+    struct buffer reports;
+    struct bytes value;
+
+    if (table_get(txn, TABLE_EVIDENCE, key, &value) != OK) {
+        return;
+    }
+    read_record(value, &finding);
+    buffer_init(&reports, FINDING_SIZE_MAX);
+    buffer_append(&reports, finding.reports);
+    PACKED_FOR_EACH (report, buffer_view(&reports), report_next) {
+        scan_blob_exchange(txn, &report, &(struct digest){});
+    }
+    buffer_release(&reports);
+}
+
 /* Storing a finding also deletes up to four old findings, so the table needs no cleanup job. */
 static void forget_old(const struct command_context *context)
 {
@@ -224,6 +293,7 @@ static void forget_old(const struct command_context *context)
         if (key_take_number(&key) >= before_ms) {
             return;
         }
+        release_reports(txn, key);
         CHECK(table_delete(txn, TABLE_EVIDENCE, key) == OK);
         CHECK(table_delete(txn, TABLE_EVIDENCE_AGES, table_key_view(&age)) == OK);
     }
@@ -259,10 +329,16 @@ static void save_record(const struct command_context *context,
     bool is_scoped = !replays_below(context->txn, LEVEL_9);
     struct table_key age;
     struct buffer value;
+    struct digest report;
 
+    /* In this order, so that a report that stays is never unused. */
+    PACKED_FOR_EACH (report, finding->reports, report_next) {
+        scan_blob_exchange(context->txn, &(struct digest){}, &report);
+    }
+    release_reports(context->txn, key);
     forget_old(context);
     buffer_init(&value, FINDING_SIZE_MAX * 2);
-    pack_array(&value, is_scoped ? 5 : 4);
+    pack_array(&value, finding->reports.size > 0 ? 6 : is_scoped ? 5 : 4);
     pack_uint(&value, context->stamp_ms);
     pack_uint(&value, finding->verifier_revision);
     buffer_append(&value, finding->facts);
@@ -270,6 +346,7 @@ static void save_record(const struct command_context *context,
     if (is_scoped) {
         pack_bool(&value, true);
     }
+    buffer_append(&value, finding->reports);
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_EVIDENCE, key, buffer_view(&value));
     age_key(context->stamp_ms, key, &age);

@@ -151,12 +151,20 @@ static void add_parts(const struct manifest_record *index, const struct digest *
 void finding_refusal_unpack(struct unpacker *in, struct finding_refusal *out)
 {
     struct unpacker head = *in;
+    size_t n = unpack_array(&head);
 
-    *out = (struct finding_refusal){.has_type = unpack_array(&head) == 3};
-    unpack_array_of(in, out->has_type ? 3 : 2);
-    out->code = unpack_string(in, FINDING_CODE_MAX);
+    unpack_array_of(in, n == 3 || n == 4 ? n : 2);
+    *out = (struct finding_refusal){.code = unpack_string(in, FINDING_CODE_MAX)};
     out->text = unpack_string(in, sizeof(struct reason));
+    out->has_type = n == 3 || (n == 4 && !unpack_nil(in));
     out->type = out->has_type ? unpack_string(in, EVIDENCE_CLAIM_MAX) : BYTES_NONE;
+    if (n == 4) {
+        unpack_array_of(in, 3);
+        unpack_digest(in, &out->report_layer);
+        out->report_signers = unpack_string(in, sizeof(struct refused_report));
+        out->report_scanner = unpack_string(in, EVIDENCE_CLAIM_MAX);
+        in->error = in->error == OK && out->report_layer.algorithm == 0 ? ERROR_INVALID : in->error;
+    }
 }
 
 static void add_refusal(struct findings *out, struct finding_refusal refusal)
@@ -168,8 +176,11 @@ static void add_refusal(struct findings *out, struct finding_refusal refusal)
 static void refuse_fact(struct findings *out, const struct evidence_fact *fact, const char *code,
                         const char *text)
 {
-    add_refusal(out, (struct finding_refusal){fact->evidence, bytes_of_string(code),
-                                              bytes_of_string(text), true, fact->predicate_type});
+    add_refusal(out, (struct finding_refusal){.evidence = fact->evidence,
+                                              .code = bytes_of_string(code),
+                                              .text = bytes_of_string(text),
+                                              .has_type = true,
+                                              .type = fact->predicate_type});
 }
 
 /* A statement has one fact for each identity of its certificate. If a finding had no room for the

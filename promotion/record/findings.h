@@ -12,7 +12,8 @@
  * A finding covers one subject, one piece of evidence and one revision of the keys. It counts while
  * the evidence is attached in the source repository and the pipeline has exactly these keys. A
  * negative one also counts after its evidence is deleted (evidence_none_withdrawn()). After
- * FINDING_KEPT_MS it is deleted, and made again on demand. A pipeline without keys has findings
+ * FINDING_KEPT_MS it is deleted, and made again on demand, as it is if the blob of one of its scan
+ * reports is lost. A pipeline without keys has findings
  * only if a gate takes unsigned SBOMs. */
 
 struct catalog_txn;
@@ -35,6 +36,9 @@ struct finding_refusal {
     struct bytes code, text;
     bool has_type;
     struct bytes type; /* See struct evidence_claim. */
+    /* See struct refused_report. They are stored from LEVEL_12 on. */
+    struct digest report_layer;
+    struct bytes report_signers, report_scanner;
 };
 
 /* Read a packed refusal, except for its evidence. An error sticks to in. */
@@ -59,7 +63,7 @@ struct findings {
      * incomplete. */
     bool is_too_much;
     size_t details;  /* Bytes in the facts. */
-    size_t packages; /* In those that are longer than EVIDENCE_DETAILS_MAX: SBOMs. */
+    size_t packages; /* In those that are longer than EVIDENCE_DETAILS_MAX: SBOMs and OpenVEX. */
     /* Facts whose evidence was deleted and that are the newest from their sources; filled by
      * evidence_keep_newest(). */
     struct evidence_fact *withdrawn;

@@ -10,7 +10,7 @@
 struct catalog_txn;
 struct promotion;
 
-/* Write a clause such as "sha256:... was attached in dev/web by ci" about the newest attachment of
+/* Write a message such as "sha256:... was attached in dev/web by ci" about the newest attachment of
  * a planned promotion that came after since_ms. If none came, it says that one was removed. */
 void plan_change_describe(struct catalog_txn *txn, const struct promotion *promotion,
                           uint64_t since_ms, char *text, size_t size);

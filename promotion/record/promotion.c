@@ -7,12 +7,15 @@
 #include "base/pack.h"
 #include "promotion/record/closure.h"
 #include "promotion/record/revisions.h"
+#include "promotion/record/syncs.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/origins.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -20,7 +23,7 @@
 #include <stdlib.h>
 
 /* TABLE_PROMOTIONS: "p" id -> record, and "o" id -> "" for open ones. Other keys belong to
- * revisions.c, kept_scans.c and kept_checks.c. */
+ * revisions.c, kept_scans.c, kept_checks.c and syncs.c. */
 
 constexpr int RECORD_VERSION = 3;
 constexpr int RECORD_FIELDS =
@@ -123,6 +126,14 @@ void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out)
 
 /* The rights are those that a request takes, without others that its auth context happened to have.
  */
+bool promotion_has_rules_of(struct catalog_txn *txn, const struct promotion *promotion,
+                            unsigned level)
+{
+    /* A promotion that is only planned has no time yet. */
+    return catalog_level(txn) >= level &&
+           (promotion->created_ms == 0 || promotion->created_ms >= catalog_level_since(txn, level));
+}
+
 bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promotion)
 {
     unsigned actions = ACTION_PROMOTE;
@@ -149,6 +160,48 @@ bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promo
     return !lasts;
 }
 
+struct kept_text {
+    struct kept_text *next;
+    uint8_t data[];
+};
+
+struct bytes promotion_keep(struct promotion *promotion, struct bytes text)
+{
+    struct kept_text *kept = memory_alloc(sizeof *kept + text.size);
+
+    memcpy(kept->data, text.data, text.size);
+    kept->next = promotion->texts;
+    promotion->texts = kept;
+    return bytes_of(kept->data, text.size);
+}
+
+struct promotion_item *promotion_add_item(struct promotion *rollback, struct bytes repository,
+                                          const struct digest *digest, bool is_leaving)
+{
+    size_t size = promotion_size(rollback), at = is_leaving ? size : rollback->n_items;
+    size_t *n = is_leaving ? &rollback->n_leaving : &rollback->n_items;
+    const struct promotion_item item = {
+        .source = repository, .target = repository, .root = *digest};
+
+    if (*n == PROMOTION_ITEMS_MAX) {
+        return NULL;
+    }
+    rollback->items = memory_resize_array(rollback->items, size + 2, sizeof item);
+    memmove(&rollback->items[at + 1], &rollback->items[at], (size - at) * sizeof item);
+    rollback->items[at] = item;
+    ++*n;
+    return &rollback->items[at];
+}
+
+void promotion_remove_item(struct promotion *promotion, size_t index)
+{
+    struct promotion_item *item = &promotion->items[index];
+
+    closure_release(&item->closure);
+    memmove(item, item + 1, (promotion_size(promotion) - index - 1) * sizeof *item);
+    --*(index < promotion->n_items ? &promotion->n_items : &promotion->n_leaving);
+}
+
 void promotion_init(struct promotion *promotion, size_t n_items)
 {
     PRE(n_items <= PROMOTION_SIZE_MAX);
@@ -169,7 +222,12 @@ void promotion_destroy(struct promotion *promotion)
     free(promotion->overrides);
     free(promotion->memory);
     free(promotion->targets);
-    free(promotion->new_tags);
+    while (promotion->texts != NULL) {
+        struct kept_text *next = promotion->texts->next;
+
+        free(promotion->texts);
+        promotion->texts = next;
+    }
     *promotion = (struct promotion){};
 }
 
@@ -190,7 +248,7 @@ static void pack_item(struct buffer *out, const struct promotion_item *item)
 {
     size_t i;
 
-    pack_array(out, ITEM_FIELDS);
+    pack_array(out, ITEM_FIELDS + (item->notes.size > 0));
     pack_string(out, item->source);
     pack_string(out, item->target);
     pack_digest(out, &item->root);
@@ -201,6 +259,9 @@ static void pack_item(struct buffer *out, const struct promotion_item *item)
     for (i = 0; i < item->n_tags; i++) {
         pack_string(out, item->tags[i].name);
         pack_digest(out, &item->tags[i].expect);
+    }
+    if (item->notes.size > 0) {
+        pack_string(out, item->notes);
     }
 }
 
@@ -241,7 +302,12 @@ static void pack_rollback(struct buffer *out, const struct promotion *p)
 static void pack_record(struct buffer *out, const struct promotion *p)
 {
     bool has_rollback = p->n_leaving > 0 || rollback_has_terms(&p->rollback);
-    size_t n_optional = has_rollback ? 3 : p->linked.size > 0 ? 2 : p->needs_right ? 1 : 0, i;
+    size_t n_optional = p->origin.size > 0   ? 4
+                        : has_rollback       ? 3
+                        : p->linked.size > 0 ? 2
+                        : p->needs_right     ? 1
+                                             : 0;
+    size_t i;
 
     pack_array(out, RECORD_FIELDS + n_optional);
     pack_uint(out, RECORD_VERSION);
@@ -285,16 +351,18 @@ static void pack_record(struct buffer *out, const struct promotion *p)
     if (n_optional > 1) {
         pack_string(out, p->linked);
     }
-    if (has_rollback) {
+    if (n_optional > 2) {
         pack_rollback(out, p);
+    }
+    if (n_optional > 3) {
+        pack_bin(out, p->origin);
     }
 }
 
 static void unpack_item(struct unpacker *in, struct promotion_item *item)
 {
-    size_t i, n;
+    size_t n_fields = unpack_array(in), i, n;
 
-    unpack_array_of(in, ITEM_FIELDS);
     item->source = unpack_string(in, NAME_MAX_SIZE);
     item->target = unpack_string(in, NAME_MAX_SIZE);
     unpack_digest(in, &item->root);
@@ -308,6 +376,9 @@ static void unpack_item(struct unpacker *in, struct promotion_item *item)
         unpack_digest(in, &item->tags[i].expect);
     }
     item->n_tags = n / 2;
+    if (n_fields > ITEM_FIELDS) {
+        item->notes = unpack_string(in, PROMOTION_RECORD_MAX);
+    }
 }
 
 static void unpack_approval(struct unpacker *in, struct approval *approval)
@@ -474,6 +545,7 @@ enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promo
     if (n > RECORD_FIELDS + 2) {
         unpack_rollback(&in, out);
     }
+    out->origin = n > RECORD_FIELDS + 3 ? unpack_bin(&in, ORIGIN_SIZE_MAX) : BYTES_NONE;
     CHECK(unpack_end(&in) == OK);
     return OK;
 }
@@ -514,6 +586,7 @@ void promotion_save(struct catalog_txn *txn, const struct promotion *promotion)
     buffer_release(&record);
     if (promotion->state == PROMOTION_OPEN) {
         table_put(txn, TABLE_PROMOTIONS, table_key_view(&open), BYTES_LITERAL("1"));
+        syncs_store(txn, promotion);
     } else {
         (void)table_delete(txn, TABLE_PROMOTIONS, table_key_view(&open));
         (void)table_delete(txn, TABLE_AWAITED, promotion->id); /* promotion/lifecycle/awaited.c */
@@ -528,6 +601,7 @@ void promotion_delete(struct catalog_txn *txn, const struct promotion *promotion
 
     PRE(promotion->state != PROMOTION_OPEN);
     CHECK(table_delete(txn, TABLE_PROMOTIONS, table_key_view(&key)) == OK);
+    syncs_delete(txn, promotion);
     if (promotion->state == PROMOTION_COMMITTED) {
         revisions_delete(txn, promotion);
     }

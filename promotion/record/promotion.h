@@ -86,7 +86,10 @@ struct promotion_item {
     struct promotion_tag tags[PROMOTION_TAGS_MAX];
     size_t n_tags;
     struct closure closure; /* Set by planning; empty in a record that was only loaded. */
-    bool keeps_release;     /* For an item that leaves the stage, only its tags are deleted. */
+    /* For an item that leaves the stage: its image is not withdrawn. Only its tags are deleted, or
+     * the image has another release. */
+    bool keeps_release;
+    struct bytes notes; /* See promotion/record/notes.h. Empty below LEVEL_12. */
 };
 
 /* The automatic promotions that a rollback holds. Records store these numbers. */
@@ -96,7 +99,7 @@ enum rollback_hold : uint8_t {
     ROLLBACK_HOLDS_NONE = 2
 };
 
-/* What a rollback does besides moving tags (promotion/releases/rollback.h). It is all zero for
+/* What a rollback does besides moving tags (promotion/releases/withdrawing.h). It is all zero for
  * other promotions, and for a rollback that names only tags. */
 struct rollback_terms {
     /* The log's index when its user saw the stage. The rollback is superseded if the releases of
@@ -132,6 +135,8 @@ struct promotion {
     struct bytes id, pipeline, from, to;
     struct bytes kind; /* promotion_kind_name(). */
     struct bytes requester, reason, key;
+    /* The people behind the requester, packed (store/catalog/origins.h). Empty below LEVEL_12. */
+    struct bytes origin;
     /* The request relied on a right, which has to last until the commit. Never below
      * LEVEL_7, in an open cluster, or for automatic promotions. */
     bool needs_right;
@@ -160,11 +165,12 @@ struct promotion {
     struct bytes gates; /* Their outcomes at the commit: JSON, as the API shows them. */
     uint64_t stage_revision, commit_index, committed_ms;
     struct bytes committer;
+    /* Planning has changed its items or tags since it was loaded. This is not stored. */
+    bool has_new_items;
     /* Private. */
-    uint8_t *memory;                    /* The loaded record. */
-    uint8_t *targets;                   /* The target names, from planning. */
-    char (*new_tags)[TAG_MAX_SIZE + 1]; /* Names that promotion/releases/rollback_rest.c added. */
-    size_t n_new_tags;
+    uint8_t *memory;  /* The loaded record. */
+    uint8_t *targets; /* The target names, from planning. */
+    struct kept_text *texts;
 };
 
 const char *promotion_state_name(enum promotion_state state);
@@ -179,6 +185,10 @@ bool promotion_begins_target(const struct promotion *promotion, size_t index);
 /* Does it withdraw this release? That is not so if it only deletes tags of it. */
 bool promotion_withdraws(const struct promotion *promotion, struct bytes repository,
                          const struct digest *digest);
+/* Was it requested at this feature level or a later one? A rule that lets more promotions commit
+ * asks this instead of the cluster's level, so that an upgrade moves no tag. */
+bool promotion_has_rules_of(struct catalog_txn *txn, const struct promotion *promotion,
+                            unsigned level);
 /* Was the requester removed or disabled since the request, or has lost the right to make it? */
 bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promotion);
 
@@ -190,6 +200,15 @@ void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out);
 /* Start with n_items empty items; promotion_destroy() frees them. */
 void promotion_init(struct promotion *promotion, size_t n_items);
 void promotion_destroy(struct promotion *promotion);
+
+/* Returns a copy of the text, which the promotion owns. */
+struct bytes promotion_keep(struct promotion *promotion, struct bytes text);
+/* Adds an item of a rollback, whose source and target borrow the name. Pointers to other items
+ * become invalid. NULL: there are PROMOTION_ITEMS_MAX of its kind. */
+struct promotion_item *promotion_add_item(struct promotion *rollback, struct bytes repository,
+                                          const struct digest *digest, bool is_leaving);
+/* The later items move up. */
+void promotion_remove_item(struct promotion *promotion, size_t index);
 
 /* A copy of the record, valid after the transaction. May return ERROR_NOT_FOUND. */
 enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out);

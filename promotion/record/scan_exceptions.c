@@ -3,13 +3,11 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/letters.h"
+#include "promotion/reports/scan_match.h"
 #include "store/catalog/scans/exceptions.h"
 
 #include <stdio.h>
 #include <string.h>
-
-/* Bounds the work for a report with thousands of findings that share thousands of aliases. */
-constexpr unsigned ALIASES_MAX = 64;
 
 json_t *scan_exceptions_for(struct catalog_txn *txn, struct bytes repository, uint64_t now_ms)
 {
@@ -34,72 +32,70 @@ json_t *scan_exceptions_for(struct catalog_txn *txn, struct bytes repository, ui
     return set;
 }
 
-/* The name of the first exception for exactly this id that covers the package. Borrowed. */
-static json_t *find_name(const json_t *set, const char *id, const char *package)
+/* The exceptions for exactly this ID. */
+static const json_t *exceptions_of(const json_t *set, const char *id)
 {
     char key[EXCEPTION_TEXT_MAX + 1];
-    const json_t *list;
 
-    if (id == NULL || strlen(id) >= sizeof key) {
+    if ((size_t)snprintf(key, sizeof key, "%s", id) >= sizeof key) {
         return NULL;
     }
-    snprintf(key, sizeof key, "%s", id);
     letters_to_capitals(key);
-    list = json_object_get(set, key);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        struct bytes only = json_member_bytes(json_array_get(list, i), "package");
+    return json_object_get(set, key);
+}
 
-        if (only.size == 0 || bytes_equal_string(only, package)) {
-            return json_object_get(json_array_get(list, i), "name");
+json_t *scan_exceptions_find(const json_t *set, struct scan_texts ids,
+                             const struct scan_package *package)
+{
+    SCAN_TEXT_FOR_EACH (id, ids) {
+        const json_t *list = exceptions_of(set, id);
+
+        for (size_t i = 0; i < json_array_size(list); i++) {
+            const char *only = json_member_string(json_array_get(list, i), "package");
+
+            if (only == NULL || only[0] == '\0' ||
+                scan_package_matches(package, only, DOUBT_EXCLUDES)) {
+                return json_object_get(json_array_get(list, i), "name");
+            }
         }
     }
     return NULL;
 }
 
-static bool is_cve(const char *id)
-{
-    char prefix[sizeof "CVE-"];
+struct matching {
+    const json_t *set;
+    struct scan_package package; /* With one of its package URLs. */
+    json_t *names;
+};
 
-    snprintf(prefix, sizeof prefix, "%.4s", id != NULL ? id : "");
-    letters_to_capitals(prefix);
-    return strcmp(prefix, "CVE-") == 0;
+static enum scan_verdict ask_set(void *data, struct scan_texts ids)
+{
+    struct matching *matching = data;
+    json_t *name = scan_exceptions_find(matching->set, ids, &matching->package);
+
+    if (name != NULL && !json_list_has(matching->names, json_bytes(name))) {
+        json_array_append(matching->names, name);
+    }
+    return name != NULL ? VERDICT_EXEMPT : VERDICT_SILENT;
 }
 
-static json_t *match(const json_t *set, const char *id, const json_t *aliases, const char *package)
+json_t *scan_exceptions_match(const json_t *set, const struct scan_finding *finding)
 {
-    json_t *name = find_name(set, id, package), *of_cves;
-    size_t n_cves = is_cve(id);
+    struct scan_texts purls = scan_texts_or_unknown(finding->package->purls);
+    struct matching matching = {.set = set, .package = *finding->package};
 
-    if (name != NULL || json_array_size(aliases) > ALIASES_MAX) {
-        return name != NULL ? json_pack("[O]", name) : NULL;
+    if (set == NULL) {
+        return NULL;
     }
-    of_cves = json_array();
-    for (size_t i = 0; i < json_array_size(aliases); i++) {
-        const char *alias = json_string_value(json_array_get(aliases, i));
-        json_t *found = find_name(set, alias, package);
-
-        n_cves += is_cve(alias);
-        name = name != NULL ? name : found;
-        if (found != NULL && is_cve(alias)) {
-            json_array_append(of_cves, found);
+    matching.names = json_array();
+    SCAN_TEXT_FOR_EACH (purl, purls) {
+        matching.package.purls = scan_texts_of(purl);
+        if (!scan_finding_is_exempt(finding, ask_set, &matching)) {
+            json_decref(matching.names);
+            return NULL;
         }
     }
-    if (n_cves > 1 && json_array_size(of_cves) == n_cves) {
-        return of_cves;
-    }
-    json_decref(of_cves);
-    return n_cves <= 1 && name != NULL ? json_pack("[O]", name) : NULL;
-}
-
-static const json_t *aliases_in(const json_t *details, const char *id)
-{
-    return json_object_get(json_object_get(details, "aliases"), id);
-}
-
-json_t *scan_exceptions_match(const json_t *set, const json_t *details, const char *id,
-                              const char *package)
-{
-    return set != NULL ? match(set, id, aliases_in(details, id), package) : NULL;
+    return matching.names;
 }
 
 json_t *scan_exception_json(struct catalog_txn *txn, const char *name)
@@ -114,22 +110,14 @@ json_t *scan_exception_json(struct catalog_txn *txn, const char *name)
                      json_of_time(exception.until_ms));
 }
 
-void scan_exceptions_mark(struct catalog_txn *txn, const json_t *set, const json_t *details,
-                          json_t *finding)
+void scan_exceptions_mark(struct catalog_txn *txn, const json_t *set,
+                          const struct scan_finding *finding, json_t *row)
 {
-    const char *id = json_member_string(finding, "vulnerability");
-    const char *package = json_member_string(finding, "package");
-    json_t *names, *exception;
+    json_t *names = scan_exceptions_match(set, finding);
+    json_t *exception = scan_exception_json(txn, json_string_value(json_array_get(names, 0)));
 
-    if (set == NULL || id == NULL) {
-        return;
-    }
-    names = match(set, id,
-                  details != NULL ? aliases_in(details, id) : json_object_get(finding, "aliases"),
-                  package != NULL ? package : "");
-    exception = scan_exception_json(txn, json_string_value(json_array_get(names, 0)));
     if (exception != NULL) {
-        json_object_set_new(finding, "exception", exception);
+        json_object_set_new(row, "exception", exception);
     }
     json_decref(names);
 }

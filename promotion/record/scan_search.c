@@ -2,114 +2,101 @@
 
 #include "base/bytes.h"
 #include "base/bytes_trim.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/memory.h"
 #include "base/text/letters.h"
-#include "promotion/evidence/scan_list.h"
-#include "promotion/evidence/scan_result.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/scan_match.h"
+#include "promotion/reports/severity.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
-constexpr unsigned VERSIONS_MAX =
-    50; /* The most versions that are listed for one package in one image. */
+/* Each finding of a package repeats its paths, and a row must fit into an answer. */
+constexpr size_t PATHS_MAX = 1000;
+constexpr size_t ADVISORY_COST = 48; /* Bytes of its keys, score and punctuation. */
 
-/* --- entries ---------------------------------------------------------------------------------- */
+/* --- rows ------------------------------------------------------------------------------------- */
 
-/* Cut off the version of "openssl@3.0.1", which entries have from a package's second version on,
- * and return it. */
-static const char *split_version(const json_t *details, char *package)
+static const char *or_null(const char *text)
 {
-    const json_t *versions = json_object_get(json_object_get(details, "versions"), package);
-    char *at = strrchr(package, '@');
-
-    if (versions == NULL && at != NULL && at != package) {
-        *at = '\0';
-        return at + 1;
-    }
-    return json_array_size(versions) == 1 ? json_string_value(json_array_get(versions, 0)) : NULL;
+    return text[0] != '\0' ? text : NULL;
 }
 
-/* A list of texts such as "CVE-2026-1111 openssl", or only their number. */
-static const json_t *entries_of(const json_t *details, size_t severity, bool is_fixable)
+json_t *scan_package_json(const struct scan_package *package)
 {
-    const json_t *lists = json_object_get(details, "vulnerabilities");
+    const struct scan_texts purls = package->purls;
+    json_t *paths = json_array();
+    json_int_t n_more = 0;
 
-    return json_object_get(json_object_get(lists, severity_names[severity]),
-                           is_fixable ? "fixable" : "unfixable");
-}
-
-static void visit_entries(const json_t *details, size_t severity, bool is_fixable, scan_visit visit,
-                          void *data)
-{
-    const json_t *fixes =
-        json_object_get(json_object_get(details, "fixes"), severity_names[severity]);
-    const json_t *entries = entries_of(details, severity, is_fixable);
-    struct scan_entry entry = {.severity = severity, .is_fixable = is_fixable};
-
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        const char *text = json_string_value(json_array_get(entries, i));
-        const json_t *fix = is_fixable ? json_array_get(fixes, i) : NULL;
-        size_t size;
-
-        if (text == NULL) {
-            continue;
+    SCAN_TEXT_FOR_EACH (path, package->paths) {
+        if (json_array_size(paths) < PATHS_MAX) {
+            json_array_append_new(paths, json_string(path));
+        } else {
+            n_more++;
         }
-        size = strcspn(text, " ");
-        snprintf(entry.id, sizeof entry.id, "%.*s", (int)size, text);
-        snprintf(entry.package, sizeof entry.package, "%s", text + size + (text[size] == ' '));
-        entry.version = split_version(details, entry.package);
-        entry.fixed_in = json_string_length(fix) > 0 ? json_string_value(fix) : NULL;
-        visit(data, &entry);
     }
+    return json_pack(
+        "{s:n, s:[], s:s?, s:s?, s:s?, s:o, s:o*, s:n, s:b, s:n}", "vulnerability", "aliases",
+        "package", or_null(package->name), "version", or_null(package->version), "purl",
+        purls.first != purls.end ? purls.first : NULL, "paths", paths, "more_paths",
+        n_more > 0 ? json_integer(n_more) : NULL, "severity", "is_fixable", 0, "fixed_in");
 }
 
-void scan_each(const json_t *details, scan_visit visit, void *data)
+json_t *scan_finding_json(const struct scan_finding *finding)
 {
-    for (size_t severity = 0; severity < SEVERITIES; severity++) {
-        visit_entries(details, severity, false, visit, data);
-        visit_entries(details, severity, true, visit, data);
+    json_t *row = scan_package_json(finding->package);
+
+    SCAN_TEXT_FOR_EACH (id, finding->ids) {
+        if (id == finding->ids.first) {
+            json_object_set_new(row, "vulnerability", json_string(id));
+        } else {
+            json_array_append_new(json_object_get(row, "aliases"), json_string(id));
+        }
     }
+    json_object_set_new(row, "severity", json_string(severity_names[finding->severity]));
+    json_object_set_new(row, "is_fixable", json_boolean(finding->is_fixable));
+    json_object_set_new(row, "fixed_in", scan_texts_joined(finding->fixed));
+    return row;
 }
 
-static size_t count_of(const json_t *entries)
+size_t scan_advisory_add(json_t *set, const char *id, const struct scan_finding *finding)
 {
-    return json_integer_value(entries) > 0 ? (size_t)json_integer_value(entries)
-                                           : json_array_size(entries);
-}
+    json_t *known = json_object_get(set, id);
+    json_t *own = json_pack("{s:s*, s:o*, s:s*}", "title", or_null(finding->title), "score",
+                            finding->score > 0 ? json_real(finding->score) : NULL, "url",
+                            or_null(finding->url));
+    size_t n_before = json_object_size(known);
 
-size_t scan_count(const json_t *details, size_t severity)
-{
-    return count_of(entries_of(details, severity, false)) +
-           count_of(entries_of(details, severity, true));
-}
-
-bool scan_is_only_counted(const json_t *details, size_t severity)
-{
-    return json_is_integer(entries_of(details, severity, false)) ||
-           json_is_integer(entries_of(details, severity, true));
-}
-
-json_t *scan_entry_json(const struct scan_entry *entry)
-{
-    return json_pack("{s:s, s:s?, s:s?, s:s, s:b, s:s?}", "vulnerability", entry->id, "package",
-                     entry->package[0] != '\0' ? entry->package : NULL, "version", entry->version,
-                     "severity", severity_names[entry->severity], "is_fixable",
-                     (int)entry->is_fixable, "fixed_in", entry->fixed_in);
+    if (known != NULL) {
+        json_object_update_missing(known, own);
+    } else if (json_object_size(own) > 0) {
+        json_object_set(set, id, own);
+    }
+    json_decref(own);
+    /* Each character of a title may need an escape. */
+    return json_object_size(json_object_get(set, id)) > n_before
+               ? ADVISORY_COST + strlen(id) + 2 * strlen(finding->title) + strlen(finding->url)
+               : 0;
 }
 
 /* --- the query -------------------------------------------------------------------------------- */
 
-static bool copy(char out[SCAN_QUERY_MAX + 1], struct bytes text)
+static bool copy(char *out, size_t size, struct bytes text)
 {
-    if (text.size > SCAN_QUERY_MAX || bytes_find(text, '\0') >= 0) {
+    if (text.size >= size || bytes_find(text, '\0') >= 0) {
         return false;
     }
-    snprintf(out, SCAN_QUERY_MAX + 1, BYTES_FMT, BYTES_ARG(text));
+    snprintf(out, size, BYTES_FMT, BYTES_ARG(text));
     return true;
+}
+
+static bool is_url(struct bytes package)
+{
+    return package.size >= 4 && strncasecmp((const char *)package.data, "pkg:", 4) == 0;
 }
 
 bool scan_id_is_plausible(struct bytes text)
@@ -127,6 +114,8 @@ bool scan_id_is_plausible(struct bytes text)
 enum error scan_query_read(struct bytes id, struct bytes package, struct scan_query *out,
                            struct reason *why)
 {
+    struct package_url url;
+
     id = bytes_trim(id);
     package = bytes_trim(package);
     if (id.size > 0 && !scan_id_is_plausible(id)) {
@@ -134,294 +123,200 @@ enum error scan_query_read(struct bytes id, struct bytes package, struct scan_qu
                     "a vulnerability search does not accept wildcards or lists: specify one "
                     "complete id, such as CVE-2026-1111");
     }
-    if (bytes_find(package, '*') >= 0 || bytes_find(package, '?') >= 0) {
+    if (bytes_find(package, '*') >= 0 || (bytes_find(package, '?') >= 0 && !is_url(package))) {
         return fail(why, ERROR_INVALID,
                     "a package search does not accept wildcards: specify the complete name, such "
                     "as log4j-core");
     }
-    if (id.size + package.size == 0 || !copy(out->id, id) || !copy(out->package, package)) {
+    if (id.size + package.size == 0 || !copy(out->id, sizeof out->id, id) ||
+        !copy(out->package, is_url(package) ? sizeof out->package : SCAN_QUERY_MAX + 1, package)) {
         return fail(why, ERROR_INVALID,
                     "specify what to search for: ?cve=CVE-2026-1111 or ?package=openssl");
+    }
+    if (is_url(package) && !package_url_read(out->package, &url)) {
+        return fail(why, ERROR_INVALID,
+                    "a package URL needs a type and a name, such as pkg:npm/lodash or "
+                    "pkg:deb/debian/openssl@3.0.1");
     }
     letters_to_capitals(out->id);
     out->is_for_installed = out->is_part = false;
     return OK;
 }
 
-static struct bytes without_group(struct bytes name)
+bool scan_query_has_url(const struct scan_query *query)
 {
-    size_t start = (size_t)(bytes_find(name, ':') + 1);
-
-    return bytes_slice(name, start, name.size);
-}
-
-/* Ignores letter case. */
-static bool has_text(struct bytes text, const char *part, size_t size)
-{
-    const uint8_t *found = text.data, *end = text.data + text.size;
-    size_t i;
-
-    if (size == 0) {
-        return true;
-    }
-    /* Most ids end in digits, which have no letter case. */
-    if (strspn(part, "0123456789") == size) {
-        return memmem(text.data, text.size, part, size) != NULL;
-    }
-    for (; found + size <= end; found++) {
-        for (i = 0; i < size && toupper(found[i]) == toupper((unsigned char)part[i]); i++) {
-        }
-        if (i == size) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_wanted_package(const struct scan_query *query, struct bytes name)
-{
-    struct bytes wanted = bytes_of_string(query->package);
-
-    if (query->is_part) {
-        return name.size <= SCAN_QUERY_MAX && has_text(name, query->package, wanted.size);
-    }
-    return wanted.size == 0 || bytes_equal(name, wanted) ||
-           (query->is_for_installed &&
-            (bytes_equal(without_group(name), wanted) || bytes_equal(name, without_group(wanted))));
-}
-
-/* --- the quick test --------------------------------------------------------------------------- */
-
-static bool has_exactly(struct bytes text, const char *part)
-{
-    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
-}
-
-/* Quotes inside of JSON strings are escaped, so these patterns only match members. */
-bool scan_text_is_report(struct bytes text)
-{
-    return has_exactly(text, "\"vulnerabilities\":{");
-}
-
-bool scan_text_is_truncated(struct bytes text)
-{
-    return has_exactly(text, "\"truncated\":true");
-}
-
-bool scan_text_has_gap(struct bytes text, bool is_of_registry)
-{
-    if (has_exactly(text, "\"nothing\":\"") || has_exactly(text, "\"incomplete\":[{")) {
-        return true;
-    }
-    return is_of_registry && !has_exactly(text, "\"incomplete\":[]");
-}
-
-bool scan_installed_is_cut(struct bytes installed)
-{
-    return bytes_equal_string(installed, SCAN_INSTALLED_CUT) ||
-           bytes_ends_with(installed, BYTES_LITERAL("\n" SCAN_INSTALLED_CUT));
-}
-
-struct bytes scan_query_short_package(const struct scan_query *query)
-{
-    struct bytes package = bytes_of_string(query->package);
-
-    return query->is_part ? package : without_group(package);
-}
-
-static bool may_have_package(const struct scan_query *query, struct bytes text)
-{
-    struct bytes name = scan_query_short_package(query);
-
-    if (query->is_part) {
-        return text.size > 0 && has_text(text, query->package, name.size);
-    }
-    return name.size == 0 ||
-           (text.size > 0 && memmem(text.data, text.size, name.data, name.size) != NULL);
-}
-
-bool scan_query_may_match(const struct scan_query *query, struct bytes facts)
-{
-    /* Long reports store the prefixes of ids separately. */
-    const char *end = query->id + scan_id_prefix(query->id);
-
-    return has_text(facts, end, strlen(end)) && may_have_package(query, facts);
+    return is_url(bytes_of_string(query->package));
 }
 
 /* --- matches ---------------------------------------------------------------------------------- */
 
-struct search {
-    const struct scan_query *query;
-    const json_t *details;
-    json_t *list, *seen;
-    bool has_match;
-};
-
-static bool is_same(const char *id, const char *capitals)
+static const char *without_group(const char *name)
 {
-    return id != NULL && strcasecmp(id, capitals) == 0;
+    const char *colon = strchr(name, ':');
+
+    return colon != NULL ? colon + 1 : name;
 }
 
-/* True if the query names the id or one of its aliases. */
-static bool is_wanted(const struct search *search, const char *id)
+/* Scanners spell names differently, as in "jupyter_core" and "jupyter-core", but agree on the URL.
+ * Its namespace, such as "debian", may be left out where the report leaves it out too. */
+static bool has_name_in_url(const struct scan_package *package, const char *wanted)
 {
-    const json_t *names = json_object_get(json_object_get(search->details, "aliases"), id), *name;
-    bool is_found = search->query->id[0] == '\0' || is_same(id, search->query->id);
-    size_t i;
+    bool may_be_short = strpbrk(package->name, "/:") == NULL;
+    char name[SCAN_QUERY_MAX + 1];
+    struct package_url url;
 
-    json_array_foreach(names, i, name)
-    {
-        is_found = is_found || is_same(json_string_value(name), search->query->id);
-    }
-    return is_found;
-}
+    SCAN_TEXT_FOR_EACH (purl, package->purls) {
+        if (package_url_read_normal(purl, &url) &&
+            copy(name, sizeof name, bytes_of_string(wanted))) {
+            const char *slash = may_be_short ? strrchr(url.name, '/') : NULL;
 
-bool scan_match_is_new(json_t *seen, const json_t *match)
-{
-    json_t *bare = json_copy((json_t *)(uintptr_t)match);
-    char *key;
-    bool is_new;
-
-    /* Two scanners may know different aliases for the same finding. */
-    json_object_del(bare, "aliases");
-    key = json_dumps(bare, JSON_COMPACT);
-    json_decref(bare);
-    is_new = key != NULL && json_object_get(seen, key) == NULL;
-    if (is_new) {
-        json_object_set_new(seen, key, json_true());
-    }
-    free(key);
-    return is_new;
-}
-
-static void add(struct search *search, json_t *value)
-{
-    search->has_match = true;
-    if (scan_match_is_new(search->seen, value)) {
-        json_array_append(search->list, value);
-    }
-    json_decref(value);
-}
-
-static void take_entry(void *data, const struct scan_entry *entry)
-{
-    struct search *search = data;
-
-    if (is_wanted(search, entry->id) &&
-        is_wanted_package(search->query, bytes_of_string(entry->package))) {
-        json_t *match = scan_entry_json(entry);
-        json_t *aliases = json_object_get(json_object_get(search->details, "aliases"), entry->id);
-
-        if (json_array_size(aliases) > 0) {
-            json_object_set(match, "aliases", aliases);
-        }
-        add(search, match);
-    }
-}
-
-/* Long reports keep only the ids of the least severe vulnerabilities: {"CVE-2026-": "1111 1112
- * "}. */
-static void take_unnamed(struct search *search)
-{
-    const char *id = search->query->id;
-    char prefix[SCAN_QUERY_MAX + 1], end[SCAN_QUERY_MAX + 3];
-    size_t size = scan_id_prefix(id);
-    const char *ids;
-
-    snprintf(prefix, sizeof prefix, "%.*s", (int)size, id);
-    snprintf(end, sizeof end, " %s ", id + size);
-    ids = json_member_string(json_object_get(search->details, "unnamed"), prefix);
-    if (ids == NULL || search->query->package[0] != '\0' || id[0] == '\0') {
-        return;
-    }
-    if (strncmp(ids, end + 1, strlen(end) - 1) == 0 || strstr(ids, end) != NULL) {
-        struct scan_entry entry = {.severity = SEVERITY_UNKNOWN};
-
-        memcpy(entry.id, id, sizeof entry.id);
-        add(search, scan_entry_json(&entry));
-    }
-}
-
-bool scan_query_match(const struct scan_query *query, const json_t *details, json_t *list)
-{
-    struct search search = {query, details, list, json_object(), false};
-
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        (void)scan_match_is_new(search.seen, json_array_get(list, i));
-    }
-    scan_each(details, take_entry, &search);
-    take_unnamed(&search);
-    json_decref(search.seen);
-    return search.has_match || query->id[0] == '\0' ||
-           json_object_get(details, "truncated") == NULL ||
-           json_object_get(details, "unnamed") != NULL;
-}
-
-/* --- installed packages ----------------------------------------------------------------------- */
-
-/* Take the text before the separator, or all of it. */
-static struct bytes take_field(struct bytes *rest, uint8_t separator)
-{
-    ptrdiff_t at = bytes_find(*rest, separator);
-    struct bytes field = at >= 0 ? bytes_slice(*rest, 0, (size_t)at) : *rest;
-
-    *rest = bytes_slice(*rest, field.size + 1, rest->size);
-    return field;
-}
-
-static json_t *field_json(struct bytes field)
-{
-    bool is_sound = field.size > 0 && field.size <= SCAN_QUERY_MAX;
-    json_t *text = is_sound ? json_stringn((const char *)field.data, field.size) : NULL;
-
-    return text != NULL ? text : json_null();
-}
-
-bool scan_has_version(const json_t *list, const json_t *installed)
-{
-    struct bytes name = without_group(json_member_bytes(installed, "package"));
-    const json_t *entry;
-    size_t i;
-
-    json_array_foreach(list, i, entry)
-    {
-        if (json_equal(json_object_get(entry, "version"), json_object_get(installed, "version")) &&
-            bytes_equal(without_group(json_member_bytes(entry, "package")), name) &&
-            json_is_true(json_object_get(entry, "is_cut")) ==
-                json_is_true(json_object_get(installed, "is_cut"))) {
-            return true;
+            package_url_normalize_name(url.type, name);
+            if (strcasecmp(name, url.name) == 0 ||
+                (slash != NULL && strcasecmp(name, slash + 1) == 0)) {
+                return true;
+            }
         }
     }
     return false;
 }
 
-static void add_installed(json_t *list, struct bytes name, struct bytes version, bool is_cut)
+static bool is_wanted_package(const struct scan_query *query, const struct scan_package *package)
 {
-    json_t *value = json_pack("{s:n, s:o, s:o, s:n, s:b, s:n, s:o*}", "vulnerability", "package",
-                              field_json(name), "version", field_json(version), "severity",
-                              "is_fixable", 0, "fixed_in", "is_cut", is_cut ? json_true() : NULL);
+    const char *wanted = query->package;
 
-    if (!scan_has_version(list, value)) {
-        json_array_append(list, value);
+    if (wanted[0] == '\0') {
+        return true;
     }
-    json_decref(value);
+    /* A package of which nothing is known would be in the results of every search. */
+    if (package->name[0] == '\0' && package->purls.first == package->purls.end) {
+        return false;
+    }
+    if (scan_package_matches(package, wanted, DOUBT_INCLUDES)) {
+        return true;
+    }
+    if (scan_query_has_url(query)) {
+        return false;
+    }
+    if (has_name_in_url(package, wanted)) {
+        return true;
+    }
+    if (query->is_part) {
+        return strcasestr(package->name, wanted) != NULL;
+    }
+    return query->is_for_installed && (strcmp(without_group(package->name), wanted) == 0 ||
+                                       strcmp(package->name, without_group(wanted)) == 0);
 }
 
-void scan_query_match_installed(const struct scan_query *query, struct bytes installed,
-                                json_t *list)
+/* Tables that borrow the texts of the report. */
+struct selection {
+    const struct scan_query *query;
+    const struct scan_report *report;
+    struct scan_report tables;
+    struct choice {
+        bool is_made;
+        const struct scan_package *package; /* In the tables; NULL: it does not match. */
+    } *choices;                             /* For each package of the report. */
+};
+
+static const struct scan_package *select_package(struct selection *selection,
+                                                 const struct scan_package *package)
 {
-    struct bytes rest = may_have_package(query, installed) ? installed : BYTES_NONE;
-    size_t n = 0;
+    struct choice *choice = &selection->choices[package - selection->report->packages];
+    struct scan_report *tables = &selection->tables;
 
-    while (rest.size > 0 && n <= VERSIONS_MAX) {
-        struct bytes version = take_field(&rest, '\n');
-        struct bytes name = take_field(&version, '\t');
+    if (!choice->is_made && is_wanted_package(selection->query, package)) {
+        tables->packages[tables->n_packages] = *package;
+        choice->package = &tables->packages[tables->n_packages++];
+    }
+    choice->is_made = true;
+    return choice->package;
+}
 
-        if (name.size > 0 && is_wanted_package(query, name) && ++n <= VERSIONS_MAX) {
-            add_installed(list, name, version, false);
+struct scan_report *scan_query_select(const struct scan_query *query,
+                                      const struct scan_report *report)
+{
+    struct selection selection = {.query = query, .report = report};
+    struct scan_report *tables = &selection.tables, *selected;
+
+    selection.choices = memory_zero((report->n_packages + 1) * sizeof *selection.choices);
+    tables->packages = memory_alloc_array(report->n_packages + 1, sizeof *tables->packages);
+    tables->findings = memory_alloc_array(report->n_findings + 1, sizeof *tables->findings);
+    tables->is_partial = report->is_partial;
+    for (size_t i = 0; i < report->n_findings; i++) {
+        const struct scan_finding *finding = &report->findings[i];
+        const struct scan_package *package = query->id[0] == '\0' ||
+                                                     scan_finding_has_id(finding, query->id)
+                                                 ? select_package(&selection, finding->package)
+                                                 : NULL;
+
+        if (package != NULL) {
+            tables->findings[tables->n_findings] = *finding;
+            tables->findings[tables->n_findings++].package = package;
         }
     }
-    if (n > VERSIONS_MAX || scan_installed_is_cut(installed)) {
-        add_installed(list, bytes_of_string(query->package), BYTES_NONE, true);
+    for (size_t i = 0; query->is_for_installed && i < report->n_packages; i++) {
+        (void)select_package(&selection, &report->packages[i]);
     }
+    selected = scan_report_copy(tables);
+    free(selection.choices);
+    free(tables->packages);
+    free(tables->findings);
+    return selected;
+}
+
+/* --- summaries -------------------------------------------------------------------------------- */
+
+/* The text after the pattern; NULL: it does not occur. Quotes inside of JSON strings are escaped,
+ * so the patterns below only match members. */
+static const uint8_t *after(struct bytes text, const char *pattern)
+{
+    size_t size = strlen(pattern);
+    const uint8_t *found = text.size > 0 ? memmem(text.data, text.size, pattern, size) : NULL;
+
+    return found != NULL ? found + size : NULL;
+}
+
+static bool has(struct bytes text, const char *pattern)
+{
+    return after(text, pattern) != NULL;
+}
+
+bool scan_text_has_findings(struct bytes text)
+{
+    return has(text, "\"vulnerabilities\":{");
+}
+
+/* Below LEVEL_12, one that was too large was called truncated, as other details are. */
+bool scan_text_is_report(struct bytes text)
+{
+    return scan_text_has_findings(text) ||
+           (has(text, "\"scanner\":") &&
+            (has(text, "\"isTooLarge\":true") || has(text, "\"truncated\":true")));
+}
+
+bool scan_text_lists_packages(struct bytes text)
+{
+    return has(text, "\"listsPackages\":true");
+}
+
+bool scan_text_has_gap(struct bytes text, bool is_of_registry)
+{
+    if (has(text, "\"nothing\":\"") || has(text, "\"incomplete\":[{")) {
+        return true;
+    }
+    return is_of_registry && !has(text, "\"incomplete\":[]");
+}
+
+/* The signer's own predicate may be in the text too, and must not choose the blob. Keys are sorted,
+ * so the summary's member is the last with this name. */
+bool scan_text_report(struct bytes text, struct digest *out)
+{
+    struct bytes rest = BYTES_NONE;
+    ptrdiff_t end;
+
+    for (const uint8_t *at; (at = after(text, "\"report\":\"")) != NULL; text = rest) {
+        rest = bytes_slice(text, (size_t)(at - text.data), text.size);
+    }
+    end = bytes_find(rest, '"');
+    return end >= 0 && digest_parse(bytes_slice(rest, 0, (size_t)end), out) == OK;
 }

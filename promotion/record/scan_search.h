@@ -3,40 +3,35 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/text/package_url.h"
+#include "promotion/reports/scan_report.h"
 
 #include <jansson.h>
 
-/* Search for scan reports that name a vulnerability or a package, in the facts that findings keep
- * of them (promotion/evidence/scan_list.h). */
+/* Searches a report for a vulnerability or a package, and writes the rows that lists, searches and
+ * events show. Pure, for any thread. */
 
-constexpr unsigned SCAN_QUERY_MAX = 200;
+constexpr unsigned SCAN_QUERY_MAX = 200; /* Bytes of an ID or a name in a query. */
 
-/* A vulnerability of a package. */
-struct scan_entry {
-    char id[SCAN_QUERY_MAX + 1], package[SCAN_QUERY_MAX + 1]; /* package: "" if unknown. */
-    const char *version, *fixed_in;                           /* NULL: unknown. */
-    size_t severity;                                          /* Index into severity_names. */
-    bool is_fixable;
-};
+/* {"vulnerability", "aliases", "package", "version", "purl", "paths", "severity", "is_fixable",
+ * "fixed_in"}. The two lists may be empty; package, version, purl and fixed_in may be null. Past
+ * 1,000 paths, "more_paths" counts the others. The caller owns the row. */
+json_t *scan_finding_json(const struct scan_finding *finding);
+/* The same members for a package without a finding: vulnerability and severity are null. */
+json_t *scan_package_json(const struct scan_package *package);
 
-/* Visit the entries in the details of a fact, the worst first. Each is borrowed for the call. */
-typedef void (*scan_visit)(void *data, const struct scan_entry *entry);
-void scan_each(const json_t *details, scan_visit visit, void *data);
-/* The vulnerabilities of this severity, including those that a long report only counts. */
-size_t scan_count(const json_t *details, size_t severity);
-/* Does a long report only count some of them? */
-bool scan_is_only_counted(const json_t *details, size_t severity);
-/* {"vulnerability", "package", "version", "severity", "is_fixable", "fixed_in"}; package and the
- * versions may be null. The caller owns it. */
-json_t *scan_entry_json(const struct scan_entry *entry);
+/* Add the finding's title, score and link to a set in the schema Advisories of docs/openapi.yaml.
+ * What the set has under this ID stays. Returns about the bytes that its text has grown by. */
+size_t scan_advisory_add(json_t *set, const char *id, const struct scan_finding *finding);
 
 struct scan_query {
-    char id[SCAN_QUERY_MAX + 1];      /* The vulnerability's, in capitals; "": any. */
-    char package[SCAN_QUERY_MAX + 1]; /* As the report has it; "": any. */
+    char id[SCAN_QUERY_MAX + 1]; /* The vulnerability's, in capitals; "": any. */
+    /* A name as the report or a package URL in it has it, or a package URL; "": any. */
+    char package[PACKAGE_URL_TEXT_MAX];
     /* Search for the package itself, also where it has no vulnerability. "log4j-core" and
      * "org.apache.logging.log4j:log4j-core" are then the same, since scanners differ in that. */
     bool is_for_installed;
-    bool is_part; /* The package is any part of a name, in any letter case. */
+    bool is_part; /* A name is any part of one, in any letter case. */
 };
 
 /* Does a report have what a query names? */
@@ -50,36 +45,29 @@ bool scan_id_is_plausible(struct bytes text);
  * match nothing, or both are empty. */
 enum error scan_query_read(struct bytes id, struct bytes package, struct scan_query *out,
                            struct reason *why);
+/* Is the query's package a package URL? */
+bool scan_query_has_url(const struct scan_query *query);
 
-/* The part of the query's package that every match has in its name: with is_part, in any letter
- * case. Borrowed. */
-struct bytes scan_query_short_package(const struct scan_query *query);
+/* The part of the report that matches the query, as a new report that the caller closes: the
+ * findings with their packages, and with is_for_installed also the matching packages that have no
+ * finding. It is partial if the report is. */
+struct scan_report *scan_query_select(const struct scan_query *query,
+                                      const struct scan_report *report);
 
-/* Tests on details or a summary as compact JSON text, which do not parse it. Is it that of a
- * scan report? Does it only count some findings, because it was too long? Has the scanner left a
- * part of the image unjudged (promotion/evidence/scan_gaps.h), or all of it? */
+/* --- summaries -------------------------------------------------------------------------------- */
+
+/* Tests on a summary (scan_report.h) as compact JSON text. They do not parse it, because a search
+ * asks them about every image. */
+
+/* Is it that of a scan report, even of one that was too large to keep? */
 bool scan_text_is_report(struct bytes text);
-bool scan_text_is_truncated(struct bytes text);
+/* Were the findings kept? */
+bool scan_text_has_findings(struct bytes text);
+/* Does the report also have the packages without a finding? */
+bool scan_text_lists_packages(struct bytes text);
+/* Has the scanner left a part of the image unjudged (promotion/reports/scan_gaps.h), or all? */
 bool scan_text_has_gap(struct bytes text, bool is_of_registry);
-/* Do the names of installed packages end with SCAN_INSTALLED_CUT? */
-bool scan_installed_is_cut(struct bytes installed);
-
-/* True if these packed facts may match. Quick, so that a search has to parse only a few. */
-bool scan_query_may_match(const struct scan_query *query, struct bytes facts);
-
-/* Append each matching entry of the fact's details that is not yet in the list, as JSON with its
- * "aliases", if it has any. Returns false if none matches, but the vulnerability may be among those
- * that a long report left out. */
-bool scan_query_match(const struct scan_query *query, const json_t *details, json_t *list);
-/* Then the same for the packages that a scanner saw (promotion/evidence/scan_result.h): an entry
- * without a vulnerability for each version that the list lacks, and one with "is_cut" and no
- * version if there may be more. */
-void scan_query_match_installed(const struct scan_query *query, struct bytes installed,
-                                json_t *list);
-
-/* Note a match in seen, a JSON object. Returns false if an equal one was there already. */
-bool scan_match_is_new(json_t *seen, const json_t *match);
-/* Does the list of matches have this installed package in this version already? */
-bool scan_has_version(const json_t *list, const json_t *installed);
+/* As scan_summary_report(). */
+bool scan_text_report(struct bytes text, struct digest *out);
 
 #endif

@@ -13,6 +13,7 @@
 /* TABLE_STATUSES: digest, context, reporter(, id of the scope) -> [state, url, description, time,
  * until(, scope)]. Contexts and reporters hold no NUL, so that the key can be taken apart.
  * A report that was set aside always has the id and the scope, and its key ends with "former".
+ * From LEVEL_12 on, "in" and the name of a stage may follow the id.
  * status.put: [digest, context, state, url, description, time to live(, repository)]. */
 
 static const char *const state_names[] = {
@@ -117,7 +118,8 @@ void command_status_put_in(struct buffer *out, const struct command_id *id, stru
 }
 
 static struct table_key key_of_status(const struct digest *digest,
-                                      const struct status_record *status, bool is_set_aside)
+                                      const struct status_record *status, struct bytes stage,
+                                      bool is_set_aside)
 {
     struct digest scope_id = result_scope_id(&status->scope);
     struct table_key key = key_of_digest(digest);
@@ -127,6 +129,10 @@ static struct table_key key_of_status(const struct digest *digest,
     if (is_set_aside || status->scope.repository.size > 0) {
         table_key_add_digest(&key, &scope_id);
     }
+    if (stage.size > 0) {
+        table_key_add(&key, BYTES_LITERAL("in"));
+        table_key_add(&key, stage);
+    }
     if (is_set_aside) {
         table_key_add(&key, BYTES_LITERAL("former"));
     }
@@ -134,9 +140,9 @@ static struct table_key key_of_status(const struct digest *digest,
 }
 
 void status_save(struct catalog_txn *txn, const struct digest *digest,
-                 const struct status_record *status, bool is_set_aside)
+                 const struct status_record *status, struct bytes stage, bool is_set_aside)
 {
-    struct table_key key = key_of_status(digest, status, is_set_aside);
+    struct table_key key = key_of_status(digest, status, stage, is_set_aside);
     bool has_scope = is_set_aside || status->scope.repository.size > 0;
     struct buffer value;
 

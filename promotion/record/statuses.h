@@ -6,8 +6,9 @@
 #include "store/catalog/table.h"
 
 /* Status reports about a digest: "e2e: success", sent by a CI job. The newest report of each
- * (digest, context, reporter, scope) is kept. A report is only its reporter's claim: a gate of type
- * "status" names the reporters that it trusts. */
+ * (digest, context, reporter, scope) is kept, and of each stage if several require the check. A
+ * report is only its reporter's claim: a gate of type "status" names the reporters that it trusts.
+ */
 
 struct command_id;
 struct digest;
@@ -47,9 +48,10 @@ bool status_next(struct table_cursor *cursor, struct status_record *out);
 void status_read(struct bytes names, struct bytes value, struct status_record *out);
 
 /* In apply: store the report in place of the last one with its context, reporter and scope. One
- * report of that kind can be set aside, and then stays beside later ones. */
+ * report of that kind can be set aside, and then stays beside later ones. stage: empty, or the
+ * name of the stage whose reports are kept apart from those of others. */
 void status_save(struct catalog_txn *txn, const struct digest *digest,
-                 const struct status_record *status, bool is_set_aside);
+                 const struct status_record *status, struct bytes stage, bool is_set_aside);
 
 /* The actor is the reporter. ERROR_MANIFEST_UNKNOWN: no manifest or blob with this digest was
  * pushed. ERROR_TOO_LARGE: too many reports about it. A repository needs LEVEL_9; an empty

@@ -1,7 +1,9 @@
 #include "promotion/releases/change.h"
 
 #include "promotion/record/promotion.h"
-#include "promotion/releases/build_name.h"
+#include "promotion/record/rejections.h"
+#include "promotion/releases/identity.h"
+#include "promotion/releases/list_changes.h"
 #include "store/catalog/content/manifests.h"
 
 constexpr unsigned SHORT_DIGEST_SIZE = 19; /* "sha256:" and twelve digits. */
@@ -53,17 +55,32 @@ struct release_image release_image_of_leader(const struct releases *releases)
     return release_image_of(releases, leader != NULL ? &leader->digest : NULL);
 }
 
+static int order_of_commits(struct catalog_txn *txn, const struct stage *from, struct bytes source,
+                            const struct release_image *before, const struct release_image *after)
+{
+    struct bytes old = bytes_of_string(before->name), new = bytes_of_string(after->name);
+    uint64_t old_ms, new_ms;
+    struct ledger ledger;
+
+    if (tag_commit_id(old).size == 0 || tag_commit_id(new).size == 0) {
+        return 0;
+    }
+    ledger_open_stored(txn, from, source, 0, &ledger);
+    old_ms = identity_arrival_ms(&ledger, old);
+    new_ms = identity_arrival_ms(&ledger, new);
+    ledger_close(&ledger);
+    return old_ms != 0 && new_ms != 0 ? (new_ms > old_ms) - (new_ms < old_ms) : 0;
+}
+
 /* Positive if `after` came later, and 0 if the source does not have both. */
 static int order_of_arrival(struct catalog_txn *txn, const struct stage *from, struct bytes source,
                             const struct release_image *before, const struct release_image *after)
 {
     struct manifest_record old, new;
     uint64_t new_ms;
-    int order;
+    int order = from != NULL ? order_of_commits(txn, from, source, before, after) : 0;
 
-    if (build_commits_compare(txn, from, source, build_name_of_commit(bytes_of_string(after->name)),
-                              build_name_of_commit(bytes_of_string(before->name)), &order) &&
-        order != 0) {
+    if (order != 0) {
         return order;
     }
     if (catalog_manifest(txn, source, &before->digest, &old) != OK ||
@@ -97,6 +114,34 @@ enum release_change release_change_of(struct catalog_txn *txn, const struct stag
     return order > 0 ? CHANGE_UPGRADE : order < 0 ? CHANGE_DOWNGRADE : CHANGE_DIFFERENT;
 }
 
+/* --- earlier arrivals-------------------------------------------------------------------------- */
+
+uint64_t releases_arrival_ms(const struct releases *target, const struct digest *digest)
+{
+    const struct release *release = release_list_find(&target->list, digest);
+    struct manifest_record manifest;
+
+    if (release != NULL) {
+        return release->entered_ms;
+    }
+    return catalog_manifest(target->txn, target->repository, digest, &manifest) == OK
+               ? manifest.since_ms
+               : 0;
+}
+
+bool releases_load_rejection(const struct releases *target, const struct digest *digest,
+                             struct promotion *out)
+{
+    if (rejection_load(target->txn, target->repository, digest, out) != OK) {
+        return false;
+    }
+    if (out->updated_ms > releases_arrival_ms(target, digest)) {
+        return true;
+    }
+    promotion_destroy(out);
+    return false;
+}
+
 /* --- promotions ------------------------------------------------------------------------------- */
 
 bool releases_open_before(struct catalog_txn *txn, const struct stage *stage, struct bytes target,
@@ -118,7 +163,18 @@ uint64_t release_list_after(struct releases *target, const struct promotion *pro
     uint64_t time_ms = promotion->state == PROMOTION_COMMITTED ? promotion->committed_ms
                                                                : UINT64_MAX;
     struct promotion planned = *promotion;
+    struct list_change change;
 
+    /* The ledger knows only the present. */
+    if (promotion->state == PROMOTION_COMMITTED &&
+        list_change_find(target->txn, target->repository,
+                         &(struct environment_instant){.time_ms = time_ms}, &change)) {
+        *out = before;
+        if (change.time_ms == time_ms) {
+            list_change_read(&change, out);
+        }
+        return time_ms;
+    }
     if (planned.id.size == 0) { /* A dry run would be the latest request. */
         planned.created_ms = time_ms;
     }
@@ -171,7 +227,7 @@ struct release_image release_replaced_by(struct releases *target, const struct p
     struct release_image image = {.entered_ms = 0};
     struct promotion_item own = *item;
     struct promotion alone = *promotion;
-    const struct release *leader;
+    const struct release *leader, *new;
     struct release_list after;
 
     if (promotion_is(promotion, KIND_SYNC)) {
@@ -194,6 +250,12 @@ struct release_image release_replaced_by(struct releases *target, const struct p
     (void)release_list_after(target, &alone, &after);
     leader = release_list_leader(&after);
     image = find_ended(target, &after, &item->root);
+    /* A higher version of the same set has replaced that one. */
+    new = release_list_find(&after, &item->root);
+    if (promotion->n_items > 1 && promotion_is_release(promotion) && new != NULL &&
+        release_version_is_higher(bytes_of_string(image.name), bytes_of_string(new->version))) {
+        image = (struct release_image){.entered_ms = 0};
+    }
     if (image.digest.algorithm == 0 && release_list_find(&target->list, &item->root) != NULL) {
         image = release_image_of(target, &item->root);
     } else if (image.digest.algorithm == 0 &&

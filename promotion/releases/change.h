@@ -41,6 +41,13 @@ enum release_change release_change_of(struct catalog_txn *txn, const struct stag
                                       struct bytes source, const struct release_image *before,
                                       const struct release_image *after);
 
+/* When the image entered the repository or else arrived there; 0: the repository lacks it. */
+uint64_t releases_arrival_ms(const struct releases *target, const struct digest *digest);
+/* Loads the last rejected promotion of the image, unless the image has been promoted after all.
+ * Release *out with promotion_destroy(). Returns false if there is none. */
+bool releases_load_rejection(const struct releases *target, const struct digest *digest,
+                             struct promotion *out);
+
 /* --- promotions ------------------------------------------------------------------------------- */
 
 /* Open the releases of a target as the promotion found them at its commit, or else as they are now.

@@ -6,8 +6,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/attachment.h"
-#include "promotion/releases/precedent.h"
-#include "promotion/releases/stage_channel.h"
+#include "promotion/releases/objection.h"
 #include "store/catalog/content/tags.h"
 
 #include <stdarg.h>
@@ -67,6 +66,17 @@ static bool is_pre_release(const char *name)
            version.maturity != VERSION_SNAPSHOT;
 }
 
+/* A stage offers its highest version, which may be a canary or a pre-release above its head. */
+static const struct release *offered_leader(const struct release_list *list)
+{
+    const struct release *head = release_list_leader(list), *highest = release_list_highest(list);
+
+    return head == NULL || release_version_is_higher(bytes_of_string(highest->version),
+                                                     bytes_of_string(head->version))
+               ? highest
+               : head;
+}
+
 /* The release that would lead if there were no pre-releases. NULL: that is no final version. */
 static const struct release *find_final_leader(const struct release_list *list)
 {
@@ -78,7 +88,7 @@ static const struct release *find_final_leader(const struct release_list *list)
             release_list_remove(&rest, &list->releases[i].digest);
         }
     }
-    leader = release_list_leader(&rest);
+    leader = offered_leader(&rest);
     return leader != NULL && is_final(leader) ? release_list_find(list, &leader->digest) : NULL;
 }
 
@@ -168,7 +178,7 @@ bool release_tag_is_higher(struct releases *target, struct bytes tag, struct byt
 
     return find_holder(target, tag, now) &&
            release_version_is_higher(bytes_of_string(now->name), version) &&
-           (target->stage->is_forward_only || !is_pre_release(now->name) ||
+           (stage_is_forward_only(target->txn, target->stage) || !is_pre_release(now->name) ||
             !version_parse(version, &new) || !version_is_release(&new) ||
             !tag_is_channel(target->stage->channels, tag, true));
 }
@@ -362,7 +372,7 @@ static void add_stage_channel(const struct comparison *comparison, struct releas
 
     if (channel != NULL && offer->is_leader && offer->n_tags < PROMOTION_TAGS_MAX &&
         !has_tag(offer, bytes_of_string(channel)) &&
-        stage_channel_moves_to(comparison->target, &item)) {
+        item_takes_main(comparison->target->txn, comparison->target->stage, &item)) {
         tag_copy(offer->tags[offer->n_tags++], bytes_of_string(channel));
     }
 }
@@ -392,7 +402,7 @@ static bool is_renewed(const struct comparison *comparison, const struct release
 
 static bool is_lacking(const struct comparison *comparison, const struct release *release)
 {
-    return precedent_arrival_ms(comparison->target, &release->digest) == 0 ||
+    return releases_arrival_ms(comparison->target, &release->digest) == 0 ||
            is_renewed(comparison, release);
 }
 
@@ -404,13 +414,13 @@ static bool has_new_name(const struct comparison *comparison, const struct relea
 {
     const struct releases *target = comparison->target;
     const struct promotion_item item = item_of(comparison, offer);
-    struct precedent precedent;
+    struct objection objection;
 
-    if (!target->stage->is_forward_only) {
+    if (!stage_is_forward_only(target->txn, target->stage)) {
         return false;
     }
-    precedent_find(target->txn, target->stage, &item, &precedent);
-    return precedent.is_renewed;
+    objection_find(target->txn, target->stage, NULL, &item, &objection);
+    return objection.is_renewed || (objection.has_new_name && !objection_goes_back(&objection));
 }
 
 static bool is_withdrawn(const struct comparison *comparison, struct release_offer *offer)
@@ -453,7 +463,7 @@ static bool is_rejected(const struct comparison *comparison, struct release_offe
     struct promotion rejected;
     bool counts;
 
-    if (!precedent_load_rejection(comparison->target, &offer->image.digest, &rejected)) {
+    if (!releases_load_rejection(comparison->target, &offer->image.digest, &rejected)) {
         return false;
     }
     counts = !has_outdated_item(comparison, &rejected) &&
@@ -469,14 +479,14 @@ static bool is_aside(const struct comparison *comparison, const struct release *
     if (offer->is_leader) {
         return false;
     }
-    if (release == release_list_leader(&comparison->source->list)) {
+    if (release == offered_leader(&comparison->source->list)) {
         return pass_over(offer, OFFER_NOT_LEADING,
                          "it is a pre-release, and the final release %s is new too",
                          comparison->leader->version);
     }
     if (!is_final(release) || bytes_equal(variant_of(release), variant_of(comparison->leader)) ||
         has_higher_final(&comparison->source->list, release)) {
-        return pass_over(offer, OFFER_NOT_LEADING, "it is not the leading release");
+        return pass_over(offer, OFFER_NOT_LEADING, "it is not the head");
     }
     if (!uses_variant(comparison, release)) {
         return pass_over(offer, OFFER_UNUSED_VARIANT,
@@ -484,7 +494,7 @@ static bool is_aside(const struct comparison *comparison, const struct release *
                          comparison->target->stage->name);
     }
     return comparison->out->is_blocked &&
-           pass_over(offer, OFFER_WITH_LEADER, "the leading release cannot be included");
+           pass_over(offer, OFFER_WITH_LEADER, "the head cannot be included");
 }
 
 static bool is_downgrade(const struct comparison *comparison, const struct release *release,
@@ -541,12 +551,12 @@ static bool add_offer(const struct comparison *comparison, const struct release 
     *offer = (struct release_offer){.image = release_image_of(comparison->source, &release->digest),
                                     .is_leader = release == comparison->leader};
     offer->is_other_version =
-        !offer->is_leader && precedent_arrival_ms(comparison->target, &release->digest) == 0 &&
+        !offer->is_leader && releases_arrival_ms(comparison->target, &release->digest) == 0 &&
         compare(release, comparison->leader, &order) &&
         (is_final(release) ? release->entered_ms >= comparison->leader->entered_ms : order > 0);
     /* An image that returns has the tags of several builds. */
     if (release->version[0] == '\0' &&
-        precedent_arrival_ms(comparison->target, &release->digest) != 0) {
+        releases_arrival_ms(comparison->target, &release->digest) != 0) {
         tag_copy(offer->image.name, newest_name(comparison->source, &release->digest));
     }
     choose_tags(comparison, offer);
@@ -629,7 +639,7 @@ static void compare_from(struct releases *source, struct releases *target,
 void release_difference_open(struct releases *source, struct releases *target,
                              struct release_difference *out)
 {
-    const struct release *leader = release_list_leader(&source->list);
+    const struct release *leader = offered_leader(&source->list);
     const struct release *final =
         leader != NULL && is_pre_release(leader->version) ? find_final_leader(&source->list) : NULL;
 

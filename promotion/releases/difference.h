@@ -17,7 +17,7 @@ enum offer_decision {
     OFFER_NOT_LEADING,    /* A backport, a pre-release, or a release of another scheme. */
     OFFER_UNUSED_VARIANT, /* The target has no current release of its variant. */
     OFFER_WITHDRAWN,      /* In the target. A release that the source has withdrawn is no offer. */
-    OFFER_REJECTED,       /* precedent_load_rejection() finds the promotion. */
+    OFFER_REJECTED,       /* releases_load_rejection() finds the promotion. */
     OFFER_DOWNGRADE,
     OFFER_REPLACED, /* The target had it, and it has not entered the source anew. */
     OFFER_TAG_REFUSED,

@@ -11,7 +11,8 @@
 /* TABLE_RELEASE_LISTS: repository, time ->
  *   [index, promotion, preview index, is follow-up, time of the change before,
  *    [is incomplete, [[digest, version, has successor, requested, entered, restored], ...],
- *     [[tag, digest, is major], ...]]]
+ *     [[tag, digest, is major], ...], head]]
+ * The head is missing if there is none, and below LEVEL_12.
  * The key has the time and not the index, because several commands may share an index. */
 
 constexpr size_t RECORD_MAX = 64 * 1024;
@@ -91,9 +92,10 @@ bool list_change_find(struct catalog_txn *txn, struct bytes repository,
 void list_change_read(const struct list_change *change, struct release_list *out)
 {
     struct unpacker in;
+    size_t n_fields;
 
     unpack_start(&in, change->list);
-    unpack_array_of(&in, 3);
+    n_fields = unpack_array(&in);
     out->is_incomplete = unpack_bool(&in);
     out->n = unpack_array(&in);
     CHECK(out->n <= RELEASES_MAX);
@@ -114,12 +116,16 @@ void list_change_read(const struct list_change *change, struct release_list *out
         unpack_digest(&in, &out->channels[i].digest);
         out->channels[i].is_major = unpack_bool(&in);
     }
+    out->head = (struct digest){};
+    if (n_fields > 3) {
+        unpack_digest(&in, &out->head);
+    }
     record_check(&in, TABLE_RELEASE_LISTS);
 }
 
 static void pack_list(struct buffer *out, const struct release_list *list)
 {
-    pack_array(out, 3);
+    pack_array(out, list->head.algorithm != 0 ? 4 : 3);
     pack_bool(out, list->is_incomplete);
     pack_array(out, list->n);
     for (const struct release *release = list->releases; release < list->releases + list->n;
@@ -138,6 +144,9 @@ static void pack_list(struct buffer *out, const struct release_list *list)
         pack_text(out, list->channels[i].tag);
         pack_digest(out, &list->channels[i].digest);
         pack_bool(out, list->channels[i].is_major);
+    }
+    if (list->head.algorithm != 0) {
+        pack_digest(out, &list->head);
     }
 }
 

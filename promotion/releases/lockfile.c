@@ -1,7 +1,10 @@
 #include "promotion/releases/lockfile.h"
+#include "promotion/releases/adopting.h"
+#include "store/catalog/level.h"
 
 #include "base/assert.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/releases/quarantined.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
@@ -43,26 +46,6 @@ static void keep_later(const struct choosing *choosing, const struct tag_interva
     }
 }
 
-static bool take(const struct last_tag *tag, struct lockfile_choice *out)
-{
-    out->tag = tag->name;
-    out->digest = tag->digest;
-    return tag->name.size > 0;
-}
-
-static bool choose_tagged(const struct choosing *choosing, struct lockfile_choice *out)
-{
-    struct last_tag last = {.from_ms = 0};
-    struct environment_tag tag;
-
-    ENVIRONMENT_FOR_EACH (tag, choosing->txn, choosing->part) {
-        if (bytes_equal(tag.interval.tag, choosing->rules->tag)) {
-            keep_later(choosing, &tag.interval, FIT_OTHER, &last);
-        }
-    }
-    return take(&last, out);
-}
-
 static enum tag_fit fit_of(const struct choosing *choosing, const struct tag_interval *interval,
                            const struct release *release)
 {
@@ -76,76 +59,83 @@ static enum tag_fit fit_of(const struct choosing *choosing, const struct tag_int
                : FIT_OTHER;
 }
 
-/* Removes the releases from the list that the lockfile cannot name. */
-static bool choose_current(const struct choosing *choosing, struct release_list *list,
-                           struct lockfile_choice *out)
+/* The head of the main channel. A repository may have a chart on top of its images. */
+static const struct release *find_head(const struct choosing *choosing, struct release_list *list)
 {
-    /* Each entry belongs to the release at the same position in the list. */
-    struct last_tag tags[RELEASES_MAX] = {};
-    const struct release *leader, *chosen;
+    for (size_t i = list->n; i-- > 0;) {
+        const struct digest digest = list->releases[i].digest;
+
+        if (is_omitted(choosing, &digest)) {
+            release_list_remove(list, &digest);
+        }
+    }
+    return release_list_leader(list);
+}
+
+static enum lockfile_outcome choose(const struct choosing *choosing, struct releases *releases,
+                                    struct lockfile_choice *out)
+{
+    struct bytes wanted = choosing->rules->tag;
+    const struct release *head = wanted.size == 0 ? find_head(choosing, &releases->list) : NULL;
+    struct last_tag best = {.from_ms = 0};
     struct environment_tag tag;
-    size_t n = 0;
+    bool has_image = false;
 
     ENVIRONMENT_FOR_EACH (tag, choosing->txn, choosing->part) {
-        const struct release *release = release_list_find(list, &tag.interval.digest);
+        const struct tag_interval *interval = &tag.interval;
 
-        if (release != NULL) {
-            keep_later(choosing, &tag.interval, fit_of(choosing, &tag.interval, release),
-                       &tags[release - list->releases]);
+        has_image = has_image || !is_omitted(choosing, &interval->digest);
+        if (head != NULL ? digest_equal(&interval->digest, &head->digest)
+                         : bytes_equal(interval->tag, wanted)) {
+            keep_later(choosing, interval,
+                       head != NULL ? fit_of(choosing, interval, head) : FIT_OTHER, &best);
         }
     }
-    for (size_t i = 0; i < list->n; i++) {
-        if (tags[i].name.size > 0) {
-            list->releases[n] = list->releases[i];
-            tags[n++] = tags[i];
-        }
+    if (best.name.size == 0) {
+        return !has_image        ? LOCKFILE_OMITTED
+               : wanted.size > 0 ? LOCKFILE_NO_TAG
+                                 : LOCKFILE_WITHDRAWN;
     }
-    list->n = n;
-    if (n == 0) {
+    *out = (struct lockfile_choice){best.name, best.digest};
+    return releases_state_of(releases, &best.digest) == RELEASE_WITHDRAWN ? LOCKFILE_WITHDRAWN
+                                                                          : LOCKFILE_PINNED;
+}
+
+/* All releases may have asked for other channels, such as "canary". */
+static bool lacks_main_channel(const struct releases *releases)
+{
+    struct ledger ledger;
+    bool lacks_it;
+
+    if (releases->stage->channel == NULL || releases->list.head.algorithm != 0 ||
+        !releases->instant.is_now || catalog_level(releases->txn) < LEVEL_12) {
         return false;
     }
-    leader = release_list_leader(list);
-    chosen = choosing->rules->wants_leader ? leader : release_list_latest(list);
-    if (chosen != leader) {
-        tag_copy(out->leader, leader->version[0] != '\0' ? bytes_of_string(leader->version)
-                                                         : tags[leader - list->releases].name);
-    }
-    return take(&tags[chosen - list->releases], out);
+    ledger_open(releases->txn, releases->stage, releases->repository, 0, &ledger);
+    lacks_it = ledger_head(&ledger, ledger_main(&ledger)) == NULL;
+    ledger_close(&ledger);
+    return lacks_it;
 }
 
-/* A repository that is missing from a lockfile would be deployed without a digest. */
-static bool choose_any(const struct choosing *choosing, struct releases *releases,
-                       struct lockfile_choice *out)
-{
-    struct last_tag replaced = {.from_ms = 0}, withdrawn = {.from_ms = 0};
-    struct environment_tag tag;
-
-    ENVIRONMENT_FOR_EACH (tag, choosing->txn, choosing->part) {
-        bool is_withdrawn = releases_state_of(releases, &tag.interval.digest) == RELEASE_WITHDRAWN;
-
-        keep_later(choosing, &tag.interval, FIT_OTHER, is_withdrawn ? &withdrawn : &replaced);
-    }
-    return take(replaced.name.size > 0 ? &replaced : &withdrawn, out);
-}
-
-bool lockfile_choose(struct catalog_txn *txn, const struct environment_part *part,
-                     const struct lockfile_rules *rules, struct lockfile_choice *out)
+enum lockfile_outcome lockfile_choose(struct catalog_txn *txn, const struct environment_part *part,
+                                      const struct lockfile_rules *rules,
+                                      struct lockfile_choice *out)
 {
     const struct choosing choosing = {txn, part, rules};
+    enum lockfile_outcome outcome;
     struct releases releases;
-    bool is_found;
 
     PRE(part->only.size > 0);
-    *out = (struct lockfile_choice){.is_withdrawn = false};
-    if (rules->tag.size > 0) {
-        releases_open_empty(txn, part->stage, part->only, &part->instant, &releases);
-        is_found = choose_tagged(&choosing, out);
-    } else {
-        releases_open(txn, part->stage, part->only, &part->instant, &releases);
-        is_found = choose_current(&choosing, &releases.list, out) ||
-                   choose_any(&choosing, &releases, out);
+    *out = (struct lockfile_choice){.tag = BYTES_NONE};
+    (rules->tag.size > 0 ? releases_open_empty : releases_open)(txn, part->stage, part->only,
+                                                                &part->instant, &releases);
+    outcome = choose(&choosing, &releases, out);
+    if (outcome == LOCKFILE_PINNED && rules->tag.size == 0 && lacks_main_channel(&releases)) {
+        outcome = LOCKFILE_NO_TAG;
     }
-    out->is_withdrawn = is_found && releases_state_of(&releases, &out->digest) == RELEASE_WITHDRAWN;
     releases_close(&releases);
-    return is_found;
+    return outcome == LOCKFILE_PINNED &&
+                   image_is_quarantined(txn, part->stage, part->only, &out->digest, rules->now_ms)
+               ? LOCKFILE_QUARANTINED
+               : outcome;
 }

@@ -3,12 +3,12 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_tags.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/migrations/level_8.h"
 #include "promotion/releases/withdrawals.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
-
-#include <stdio.h>
 
 bool presence_spend(size_t *reads_left, size_t n)
 {
@@ -39,36 +39,33 @@ enum presence presence_find(struct catalog_txn *txn, const struct stage *stage,
                : PRESENCE_NO_TAG;
 }
 
-const char *presence_describe(enum presence presence)
+enum message_code presence_describe(enum presence presence)
 {
-    static const char *const words[] = {
-        [PRESENCE_IN_STAGE] = "is in stage",
-        [PRESENCE_NO_TAG] = "has no tag in stage",
-        [PRESENCE_ROLLED_BACK] = "was rolled back in stage",
-        [PRESENCE_WITHDRAWN] = "was withdrawn in stage",
-        [PRESENCE_FORGOTTEN] = "was replaced too long ago to rule out a rollback in stage",
-        [PRESENCE_UNREAD] = "was not checked, because there are too many records to read in stage"};
+    static const enum message_code codes[] = {[PRESENCE_NO_TAG] = SAY_HAS_NO_TAG,
+                                              [PRESENCE_ROLLED_BACK] = SAY_ROLLED_BACK_IN,
+                                              [PRESENCE_WITHDRAWN] = SAY_WITHDRAWN_IN,
+                                              [PRESENCE_FORGOTTEN] = SAY_FORGOTTEN_IN,
+                                              [PRESENCE_UNREAD] = SAY_UNREAD_IN};
 
-    return words[presence];
+    return codes[presence];
 }
 
 void presence_advise(struct catalog_txn *txn, enum presence presence, const struct stage *stage,
                      char *out, size_t size)
 {
-    const char *again =
-        replays_below(txn, LEVEL_9) ? " again, with the tag that was moved away from it" : " again";
+    const bool is_forward_only = stage_is_forward_only(txn, stage);
+    const enum message_code again = presence == PRESENCE_NO_TAG ? SAY_NOTHING
+                                    : is_forward_only           ? FIX_AGAIN_RENAMED
+                                                                : FIX_AGAIN;
 
-    if (stage->is_forward_only && !replays_below(txn, LEVEL_11)) {
-        again = " again, under a new version or commit ID";
-    }
     if (presence == PRESENCE_UNREAD) {
-        snprintf(out, size,
-                 "promote fewer images at once, or list the channels of stage %s in its tags "
-                 "setting, so that only their history is read",
-                 stage->name);
-        return;
+        message_write(out, size, MESSAGE(FIX_FEWER_RECORDS, stage->name));
+    } else if ((presence == PRESENCE_ROLLED_BACK || presence == PRESENCE_WITHDRAWN) &&
+               is_forward_only && stage->is_promotion_only && catalog_level(txn) >= LEVEL_12) {
+        message_write(out, size, MESSAGE(FIX_RELEASE_THROUGH, stage->name));
+    } else {
+        message_write(out, size,
+                      MESSAGE(stage->is_promotion_only ? FIX_PROMOTE_TO : FIX_PUSH_TO, stage->name,
+                              MESSAGE(again)));
     }
-    snprintf(out, size, "%s the image to stage %s%s; this promotion then continues automatically",
-             stage->is_promotion_only ? "promote" : "push", stage->name,
-             presence != PRESENCE_NO_TAG ? again : "");
 }

@@ -2,6 +2,7 @@
 #define PROMOTION_RELEASES_PRESENCE_H
 
 #include "base/bytes.h"
+#include "promotion/wording/message.h"
 
 #include <stddef.h>
 
@@ -36,9 +37,9 @@ enum presence presence_of_withdrawal(const struct withdrawal *withdrawal);
 /* Subtracts n from *reads_left. Returns false, and leaves 0, if that reaches the limit. */
 bool presence_spend(size_t *reads_left, size_t n);
 
-/* Says why an image is not in a stage, in words that the stage's name follows. */
-const char *presence_describe(enum presence presence);
-/* Writes the next step for an image that is not in the stage. */
+/* Says why an image is not in a stage, in a message whose value is the stage's name. */
+enum message_code presence_describe(enum presence presence);
+/* Writes the message with the next step for an image that is not in the stage. */
 void presence_advise(struct catalog_txn *txn, enum presence presence, const struct stage *stage,
                      char *out, size_t size);
 

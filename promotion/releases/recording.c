@@ -1,10 +1,17 @@
 #include "promotion/releases/recording.h"
 
+#include "base/digest_set.h"
+#include "base/text/words.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"
+#include "promotion/record/attachment.h"
 #include "promotion/record/deleted_versions.h"
+#include "promotion/releases/adopting.h"
 #include "promotion/releases/list_changes.h"
+#include "promotion/releases/release_heads.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/unlisted_tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -23,6 +30,14 @@ static void store_state(const struct release_recording *recording, const struct 
     snprintf(withdrawal.promotion, sizeof withdrawal.promotion, BYTES_FMT,
              BYTES_ARG(context->promotion));
     withdrawal_store(context->txn, recording->releases.repository, &withdrawal);
+}
+
+static void store_withdrawal(const struct release_recording *recording, const struct digest *digest)
+{
+    store_state(recording, digest,
+                recording->promotion->rollback.hold == ROLLBACK_HOLDS_NONE
+                    ? WITHDRAWAL_BY_NAME
+                    : WITHDRAWAL_BY_ROLLBACK);
 }
 
 /* The evaluation has made sure that this promotion may lift a withdrawal. A rollback gives the
@@ -59,7 +74,6 @@ static bool is_own_version(const struct releases *releases, const struct promoti
 
 static void record_leaving(struct release_recording *recording, const struct promotion_item *item)
 {
-    const struct promotion *rollback = recording->promotion;
     struct releases *releases = &recording->releases;
 
     for (size_t i = 0; i < item->n_tags; i++) {
@@ -67,10 +81,8 @@ static void record_leaving(struct release_recording *recording, const struct pro
             deleted_version_store(releases->txn, item->target, item->tags[i].name, &item->root);
         }
     }
-    if (!item->keeps_release) {
-        store_state(recording, &item->root,
-                    rollback->rollback.hold == ROLLBACK_HOLDS_NONE ? WITHDRAWAL_BY_NAME
-                                                                   : WITHDRAWAL_BY_ROLLBACK);
+    if (!item->keeps_release && !recording->has_ledger) {
+        store_withdrawal(recording, &item->root);
     }
 }
 
@@ -84,10 +96,10 @@ static void record_items(struct release_recording *recording)
         if (!bytes_equal(item->target, recording->releases.repository)) {
             continue;
         }
-        if (i < promotion->n_items) {
-            record_entering(recording, &item->root);
-        } else {
+        if (i >= promotion->n_items) {
             record_leaving(recording, item);
+        } else if (!recording->has_ledger) {
+            record_entering(recording, &item->root);
         }
     }
 }
@@ -107,6 +119,106 @@ static void record_implied(const struct release_recording *recording)
                                             item->tags[k].name, now_ms, now_ms + 1,
                                             IMPLIED_MOVES_MAX);
         }
+    }
+}
+
+/* --- the ledger ------------------------------------------------------------------------------- */
+
+/* A tag such as 1.5 is among the tags of its first release, and the channels of later ones. */
+static bool is_only_on_withdrawn(struct ledger *ledger, const struct digest *digest,
+                                 struct bytes tag)
+{
+    bool is_withdrawn = false;
+
+    LEDGER_FOR_EACH (release, ledger_of_image, ledger, digest) {
+        bool has_tag = words_have(buffer_view(&release->tags), 0, tag);
+
+        if (release->withdrawn_ms == 0 &&
+            (has_tag || words_have(buffer_view(&release->channels), 0, tag))) {
+            return false;
+        }
+        is_withdrawn |= has_tag;
+    }
+    return is_withdrawn;
+}
+
+/* An image is withdrawn when all its releases are. Gates and later stages look that up by its
+ * digest. is_live: it has a release that is not withdrawn, or enters without one. */
+static void record_image(struct release_recording *recording, const struct digest *digest,
+                         bool is_live, bool has_new_state)
+{
+    struct ledger *ledger = &recording->ledger;
+    const struct withdrawal now =
+        withdrawals_find(&recording->releases.withdrawals, digest, &ENVIRONMENT_NOW);
+    bool was_live = now.state == WITHDRAWAL_NONE || now.state == WITHDRAWAL_LIFTED;
+    struct bytes tag;
+
+    if (is_live && !was_live) {
+        store_state(recording, digest, WITHDRAWAL_LIFTED);
+    } else if (!is_live && !withdrawal_is_in_force(&now)) {
+        store_withdrawal(recording, digest);
+    } else if (!has_new_state) {
+        return;
+    }
+    TAG_OF_FOR_EACH (tag, ledger->txn, ledger->repository, digest) {
+        char name[TAG_MAX_SIZE + 1]; /* A write ends what was borrowed from the transaction. */
+
+        tag_copy(name, tag);
+        tag = bytes_of_string(name);
+        if (!attachment_tag_is(tag) && (!is_live || is_only_on_withdrawn(ledger, digest, tag))) {
+            tag_unlist(ledger->txn, ledger->repository, tag);
+        } else {
+            tag_relist(ledger->txn, ledger->repository, tag);
+        }
+    }
+}
+
+/* A release can take a tag from a withdrawn one of the same image. That tag does not move. */
+static void relist_tags(struct ledger *ledger, const struct promotion_item *item)
+{
+    for (size_t i = 0; i < item->n_tags; i++) {
+        struct bytes tag = item->tags[i].name;
+
+        if (tag_is_unlisted(ledger->txn, ledger->repository, tag) &&
+            !is_only_on_withdrawn(ledger, &item->root, tag)) {
+            tag_relist(ledger->txn, ledger->repository, tag);
+        }
+    }
+}
+
+/* After the tags have moved. */
+static void record_ledger(struct release_recording *recording)
+{
+    const struct promotion *promotion = recording->promotion;
+    struct ledger *ledger = &recording->ledger;
+    struct digest_set seen = {};
+
+    for (size_t i = 0; i < ledger->n_releases; i++) {
+        const struct digest *digest = &ledger->releases[i]->digest;
+
+        if (ledger->releases[i]->has_new_state && digest_set_add(&seen, digest)) {
+            record_image(recording, digest, ledger_image_is_live(ledger, digest), true);
+        }
+    }
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        const struct promotion_item *item = &promotion->items[i];
+
+        if (!bytes_equal(item->target, ledger->repository)) {
+            continue;
+        }
+        if ((i < promotion->n_items || !item->keeps_release) &&
+            digest_set_add(&seen, &item->root)) {
+            record_image(recording, &item->root, i < promotion->n_items, false);
+        }
+        if (i < promotion->n_items) {
+            relist_tags(ledger, item);
+        }
+    }
+    digest_set_release(&seen);
+    /* A list also records that its tag has moved, even if only its head has changed. */
+    for (size_t i = 0; i < ledger->n_channels; i++) {
+        ledger->channels[i]->is_changed |= ledger->channels[i]->n > 0;
+        ledger_note_head(ledger, ledger->channels[i]);
     }
 }
 
@@ -153,7 +265,11 @@ static void advance(struct release_recording *recording)
         last = only_entered_at(&releases->list, change.time_ms);
         before = last != NULL ? *last : before;
     }
-    recording->has_changed = releases_advance(releases, recording->promotion, context->stamp_ms);
+    recording->has_changed =
+        recording->has_ledger ? release_heads_advance(releases, &recording->ledger,
+                                                      recording->promotion, context->stamp_ms)
+                              : releases_advance(releases, recording->promotion, context->stamp_ms);
+    recording->has_changed &= releases->stage->is_promotion_only;
     recording->is_follow_up =
         last != NULL && follows_up(&before, only_entered_at(&releases->list, context->stamp_ms));
 }
@@ -162,6 +278,8 @@ void release_recording_begin(const struct command_context *context, const struct
                              const struct promotion *promotion, struct bytes repository,
                              struct release_recording *out)
 {
+    bool is_import = promotion_is(promotion, KIND_IMPORT);
+
     out->is_active = !replays_below(context->txn, LEVEL_9) && !promotion_is(promotion, KIND_SYNC);
     if (!out->is_active) {
         return;
@@ -174,9 +292,28 @@ void release_recording_begin(const struct command_context *context, const struct
     } else {
         releases_open_empty(context->txn, stage, repository, &ENVIRONMENT_NOW, &out->releases);
     }
+    out->has_ledger = catalog_level(context->txn) >= LEVEL_12;
+    if (out->has_ledger) {
+        (is_import ? ledger_open_stored : ledger_open)(context->txn, stage, repository,
+                                                       context->stamp_ms, &out->ledger);
+    }
     record_items(out);
-    if (stage->is_promotion_only && !promotion_is(promotion, KIND_IMPORT)) {
+    if ((stage->is_promotion_only || out->has_ledger) && !is_import) {
         advance(out);
+    }
+}
+
+/* Imported tags have dates, and enter their lines in that order. */
+static void read_import(struct release_recording *recording)
+{
+    struct releases *releases = &recording->releases;
+    struct ledger *ledger = &recording->ledger;
+
+    releases_open(releases->txn, releases->stage, releases->repository, &ENVIRONMENT_NOW, releases);
+    recording->has_changed = true;
+    if (recording->has_ledger) {
+        ledger_import(ledger, recording->promotion);
+        release_heads_copy(releases, ledger);
     }
 }
 
@@ -188,15 +325,18 @@ void release_recording_end(struct release_recording *recording)
     if (!recording->is_active) {
         return;
     }
-    if (promotion_is(promotion, KIND_ROLLBACK) && promotion->rollback.restores_ms == 0) {
+    if (recording->has_ledger) {
+        record_ledger(recording);
+    } else if (promotion_is(promotion, KIND_ROLLBACK) && promotion->rollback.restores_ms == 0) {
         record_implied(recording);
     }
     releases_close(releases); /* It must read the new withdrawals. */
     if (promotion_is(promotion, KIND_IMPORT)) {
-        /* Imported tags have dates, and enter in that order. */
-        releases_open(releases->txn, releases->stage, releases->repository, &ENVIRONMENT_NOW,
-                      releases);
-        recording->has_changed = true;
+        read_import(recording);
+    }
+    if (recording->has_ledger) {
+        ledger_store(&recording->ledger);
+        ledger_close(&recording->ledger);
     }
     if (recording->has_changed) {
         releases_verify(releases);

@@ -1,6 +1,7 @@
 #ifndef PROMOTION_RELEASES_RECORDING_H
 #define PROMOTION_RELEASES_RECORDING_H
 
+#include "promotion/releases/ledger.h"
 #include "promotion/releases/releases.h"
 
 /* Records in apply what a commit or an import does to the releases of one repository. The caller
@@ -12,7 +13,8 @@ struct release_recording {
     const struct command_context *context;
     const struct promotion *promotion;
     struct releases releases;
-    bool is_active, has_changed, is_follow_up;
+    struct ledger ledger;
+    bool is_active, has_ledger, has_changed, is_follow_up;
 };
 
 /* context->promotion must be the promotion's id. All arguments are borrowed until the end. */

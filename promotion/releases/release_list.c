@@ -25,6 +25,11 @@ static enum scheme scheme_of(const struct version *version)
                                            : SCHEME_DOTTED;
 }
 
+bool versions_share_format(const struct version *a, const struct version *b)
+{
+    return scheme_of(a) == scheme_of(b);
+}
+
 /* is_old, here and below: the rules of has_old_suffixes apply. */
 static bool share_variant(bool is_old, const struct version *a, const struct version *b)
 {
@@ -258,6 +263,13 @@ static const struct release *find_last(const struct release_list *list, bool ski
 
 const struct release *release_list_leader(const struct release_list *list)
 {
+    const struct release *head = release_list_find(list, &list->head);
+
+    return head != NULL ? head : release_list_highest(list);
+}
+
+const struct release *release_list_highest(const struct release_list *list)
+{
     bool skips_succeeded = count_lines(list) > 0;
     const struct release *leader = find_last(list, skips_succeeded);
     struct version last, best, version;
@@ -332,11 +344,15 @@ void release_list_remove(struct release_list *list, const struct digest *digest)
     }
 }
 
+static bool is_head(const struct release_list *list, const struct digest *digest)
+{
+    return digest_equal(digest, &list->head) || release_list_channel_of(list, digest) != NULL;
+}
+
 void release_list_settle(struct release_list *list)
 {
     for (size_t i = list->n; i-- > 0;) {
-        if (list->releases[i].has_successor &&
-            release_list_channel_of(list, &list->releases[i].digest) == NULL) {
+        if (list->releases[i].has_successor && !is_head(list, &list->releases[i].digest)) {
             remove_at(list, i);
         }
     }
@@ -348,7 +364,7 @@ void release_list_settle(struct release_list *list)
             oldest++;
         }
         oldest->has_successor = true;
-        if (release_list_channel_of(list, &oldest->digest) == NULL) {
+        if (!is_head(list, &oldest->digest)) {
             remove_at(list, (size_t)(oldest - list->releases));
             list->is_incomplete = true;
         }

@@ -11,12 +11,13 @@
  * (docs/decisions/0077-releases.md). These functions read nothing but their arguments.
  *
  * A release is an image with its tags. It is current until its successor enters, and for as long as
- * a channel points to it. One of the current releases leads. The rules run in apply, so a change to
+ * it is the head of a channel. Which release is a head is not decided here, but copied from the
+ * ledger (promotion/releases/ledger.h). The rules run in apply, so a change to
  * them needs a feature level. */
 
 constexpr unsigned RELEASE_LINES_MAX = 32; /* Releases without a successor. */
 constexpr unsigned RELEASE_CHANNELS_MAX = 64;
-constexpr unsigned RELEASES_MAX = RELEASE_LINES_MAX + RELEASE_CHANNELS_MAX;
+constexpr unsigned RELEASES_MAX = RELEASE_LINES_MAX + RELEASE_CHANNELS_MAX + 1;
 constexpr unsigned RELEASE_TAGS_MAX = 32; /* The tags of one image that the rules consider. */
 
 struct release {
@@ -39,6 +40,8 @@ struct release_list {
     struct release releases[RELEASES_MAX + 1];
     struct release_channel channels[RELEASE_CHANNELS_MAX + 1];
     size_t n, n_channels;
+    /* The head of the main channel. Algorithm 0: none was recorded, as where images are pushed. */
+    struct digest head;
     bool is_incomplete; /* A current release or a channel was dropped at a limit. */
     /* Below LEVEL_10, each of -hotfix1, -hotfix2, -alpine3.19 and -alpine3.20 is a variant
      * that is compared with no other. This is not stored. */
@@ -46,6 +49,8 @@ struct release_list {
 };
 
 /* --- tags and versions ------------------------------------------------------------------------ */
+
+struct version;
 
 enum tag_role { TAG_PLAIN, TAG_CHANNEL, TAG_MAJOR };
 
@@ -70,9 +75,12 @@ struct bytes tag_commit_id(struct bytes tag);
 struct bytes release_version_choose(struct bytes best, struct bytes tag);
 /* The version of a release that has `old` and enters with `named`. Either may be empty. */
 struct bytes release_version_renew(struct bytes old, struct bytes named);
-/* The only comparison of releases. Returns false unless both are versions of the same scheme, and
- * of variants that differ at most in their numbers. Otherwise *order is negative, 0 or positive if
- * a is lower than b, the same, or higher. Code that runs in apply passes the cluster's level. */
+/* True if both are ordinary versions, build numbers or calendar versions. */
+bool versions_share_format(const struct version *a, const struct version *b);
+/* The comparison within a line of releases. Returns false unless both are versions of the same
+ * scheme, and of variants that differ at most in their numbers. Otherwise *order is negative, 0 or
+ * positive if a is lower than b, the same, or higher. Code that runs in apply passes the cluster's
+ * level. */
 bool release_version_compare_at(unsigned level, struct bytes a, struct bytes b, int *order);
 /* The same for views, and for rules that exist only from LEVEL_10 on. */
 bool release_version_compare(struct bytes a, struct bytes b, int *order);
@@ -115,8 +123,11 @@ void release_list_settle(struct release_list *list);
 
 const struct release *release_list_find(const struct release_list *list,
                                         const struct digest *digest);
-/* The release for commands that need only one. */
+/* The leading release, which is the head of the main channel. Lockfiles, the board and reports all
+ * ask here. Where no head was recorded, it is release_list_highest(). */
 const struct release *release_list_leader(const struct release_list *list);
+/* The highest version of the kind that entered last, or that last release if it has no version. */
+const struct release *release_list_highest(const struct release_list *list);
 /* When the release entered, or when a rollback restored it if that was later. */
 uint64_t release_arrival_ms(const struct release *release);
 /* Was a tag that the release got at this time undone? A rollback gives a release back the time at

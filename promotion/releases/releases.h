@@ -7,7 +7,8 @@
 #include "promotion/releases/withdrawals.h"
 
 /* The one answer to "which releases does this repository have?". Views, gates, retention and
- * rollbacks all ask here, and none of them derives an answer of its own from tags.
+ * rollbacks all ask here, and none of them derives an answer of its own from tags. From LEVEL_12
+ * on, the list has the head that the ledger has decided (promotion/releases/ledger.h).
  *
  * A promotion-only stage stores the list at each change (promotion/releases/list_changes.h). Tags
  * that no stored list covers are replayed through the same rules (promotion/releases/replay.h).
@@ -76,6 +77,9 @@ bool releases_advance(struct releases *releases, const struct promotion *promoti
 /* Complete an entry that has its digest and its tags with their earlier images. Returns false if
  * the image had no tag at the instant. */
 bool releases_complete_entry(const struct releases *releases, struct release_entry *entry);
+/* Let the items of a promotion enter their lines. Returns false if that changes nothing. */
+bool releases_enter_items(struct releases *releases, const struct promotion *promotion,
+                          uint64_t time_ms);
 /* Drop from the list what the tags and withdrawals of today contradict. */
 void releases_verify(struct releases *releases);
 

@@ -263,6 +263,9 @@ void replay_tags(struct releases *releases, uint64_t after_ms)
             add_history(&replay, i);
         }
     }
+    if (replay.n > 0) {
+        releases->list.head = (struct digest){};
+    }
     sort_moves(&replay);
     enter_moves(&replay);
     free(replay.moves);

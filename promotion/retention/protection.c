@@ -12,6 +12,7 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/attachment.h"
+#include "promotion/releases/adopting.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/migrations/level_8.h"
 #include "promotion/releases/releases.h"
@@ -24,6 +25,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
@@ -66,6 +68,36 @@ static bool find_revisions(struct protection *protection)
     return left == 0;
 }
 
+/* A rollback may go to any of these, also to a hotfix that has waited below a higher version. */
+static void add_channel(struct protection *protection, struct ledger *ledger,
+                        const struct ledger_channel *channel)
+{
+    uint64_t left = protection->stage->keep_revisions + 1;
+
+    for (size_t i = channel->n; i-- > 0 && left > 0;) {
+        const struct ledger_release *release = ledger_release(ledger, channel->ids[i]);
+
+        if (release != NULL && release->withdrawn_ms == 0) {
+            (void)digest_set_add(&protection->below_heads, &release->digest);
+            left--;
+        }
+    }
+}
+
+static void find_below_heads(struct protection *protection)
+{
+    const struct release_list *list = &protection->releases->list;
+    struct ledger ledger;
+
+    ledger_open(protection->txn, protection->stage, protection->repository, 0, &ledger);
+    add_channel(protection, &ledger, ledger_main(&ledger));
+    for (size_t i = 0; i < list->n_channels; i++) {
+        add_channel(protection, &ledger,
+                    ledger_channel(&ledger, bytes_of_string(list->channels[i].tag)));
+    }
+    ledger_close(&ledger);
+}
+
 static void read_stage(struct protection *protection)
 {
     const struct stage *stage = protection->stage;
@@ -74,6 +106,9 @@ static void read_stage(struct protection *protection)
         protection->releases = memory_alloc(sizeof *protection->releases);
         releases_open(protection->txn, stage, protection->repository, &ENVIRONMENT_NOW,
                       protection->releases);
+        if (catalog_level(protection->txn) >= LEVEL_12) {
+            find_below_heads(protection);
+        }
         if (find_revisions(protection)) {
             return;
         }
@@ -122,6 +157,7 @@ void protection_close(struct protection *protection)
         protection->releases = NULL;
     }
     digest_set_release(&protection->revisions);
+    digest_set_release(&protection->below_heads);
     digest_set_release(&protection->declared);
     pipeline_release(protection->pipeline);
     protection->pipeline = NULL;
@@ -321,13 +357,27 @@ static bool came_with_old_revision(const struct protection *protection, struct b
            interval.from_promotion.size > 0 && interval.from_ms >= protection->revisions_ms;
 }
 
+static bool find_below_head(const struct protection *protection, const struct digest *digest,
+                            struct reason *why)
+{
+    if (!digest_set_has(&protection->below_heads, digest) ||
+        release_list_find(&protection->releases->list, digest) != NULL) {
+        return false;
+    }
+    explain(why,
+            "the stage can be rolled back to it: it is one of the %llu releases below the head of "
+            "a channel",
+            (unsigned long long)protection->stage->keep_revisions);
+    return true;
+}
+
 /* True if a rollback may need the image or its tag. */
 static bool find_revision(const struct protection *protection, struct bytes tag,
                           const struct digest *digest, struct reason *why)
 {
     if (!digest_set_has(&protection->revisions, digest) &&
         !came_with_old_revision(protection, tag)) {
-        return false;
+        return find_below_head(protection, digest, why);
     }
     explain(why,
             "the stage can be rolled back to it: it came with one of the last %llu "

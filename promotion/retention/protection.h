@@ -25,8 +25,9 @@ struct protection {
     uint64_t now_ms;
     struct pipeline *pipeline; /* NULL: the repository is in none. */
     const struct stage *stage;
-    struct releases *releases;   /* NULL: it accepts pushes, or the level is below LEVEL_9. */
-    struct digest_set revisions; /* The releases that its stage can be rolled back to. */
+    struct releases *releases;     /* NULL: it accepts pushes, or the level is below LEVEL_9. */
+    struct digest_set revisions;   /* The releases that its stage can be rolled back to. */
+    struct digest_set below_heads; /* The heads of the channels, and what a rollback reaches. */
     /* The same for promotions before LEVEL_9: the tags that were set since then. */
     uint64_t revisions_ms;
     uint64_t window_ms; /* The time of the oldest change that a rollback can undo. */

@@ -18,6 +18,7 @@
 #include "promotion/record/revisions.h"
 #include "promotion/record/statuses.h"
 #include "promotion/record/webhook_answer.h"
+#include "promotion/releases/ledger.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/audit/trail.h"
@@ -266,6 +267,17 @@ static enum decision withdrawal_judge(struct pruning *pruning, struct bytes key,
                : GOES;
 }
 
+/* The ledger keeps the name of a withdrawn release for good, so that its job cannot return it. */
+static enum decision release_judge(struct pruning *pruning, struct bytes key, struct bytes value)
+{
+    struct digest digest;
+
+    return ledger_record_is_old(key, value, pruning->before_ms[HISTORY_PROMOTIONS], &digest) &&
+                   !image_exists(pruning, &digest)
+               ? GOES
+               : STAYS;
+}
+
 /* --- the walk --------------------------------------------------------------------------------- */
 
 /* Commands name these by their position: append only. */
@@ -283,6 +295,7 @@ static const struct kind {
     {HISTORY_PROMOTIONS, TABLE_STATUSES, NULL, status_judge, NULL},
     {HISTORY_PROMOTIONS, TABLE_RELEASE_LISTS, NULL, release_list_judge, NULL},
     {HISTORY_PROMOTIONS, TABLE_WITHDRAWALS, NULL, withdrawal_judge, NULL},
+    {HISTORY_PROMOTIONS, TABLE_RELEASES, NULL, release_judge, ledger_record_delete},
 };
 constexpr size_t KINDS_N = sizeof kinds / sizeof kinds[0];
 

@@ -1,22 +1,24 @@
 #include "promotion/scans/image_scan.h"
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
-#include "promotion/evidence/advisories.h"
 #include "promotion/evidence/evidence.h"
-#include "promotion/evidence/scan_gaps.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/evidence/report.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/fact_summary.h"
 #include "promotion/gates/gate_kind.h"
+#include "promotion/gates/refused_reports.h"
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/scan_exceptions.h"
 #include "promotion/record/scan_search.h"
+#include "promotion/reports/scan_gaps.h"
+#include "promotion/reports/severity.h"
+#include "promotion/scans/finding_list.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
@@ -24,15 +26,16 @@
 #include "store/catalog/table.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-constexpr size_t COST_MAX = 8 * 1024 * 1024; /* The cost limit for one image. */
-constexpr size_t LIST_MAX = 7 * 1024 * 1024; /* Bytes of the listed findings. */
+constexpr size_t COST_MAX = 8 * 1024 * 1024;      /* The cost limit for one image. */
+constexpr size_t PAGE_SIZE_MAX = 7 * 1024 * 1024; /* Bytes of rows and advisories. */
 constexpr unsigned MANIFEST_COST = 4096;
 constexpr unsigned WALK_COST = 256;
-constexpr unsigned ENTRY_COST = 32;
-constexpr unsigned ENTRIES_MAX = 500000; /* That are read from blobs for one image. */
-constexpr unsigned UNPACKED_MAX = 16;    /* Blobs whose advisories are read for one image. */
+constexpr unsigned FINDING_COST = 32;
+constexpr unsigned FINDINGS_READ_MAX = 1000000; /* In all reports about one image. */
+constexpr int STAMP_DIGITS = 16;
 
 /* --- platforms that are not here -------------------------------------------------------------- */
 
@@ -83,47 +86,78 @@ json_t *image_scan_absent_json(struct catalog_txn *txn, struct bytes repository,
 
 /* --- the reports about an image --------------------------------------------------------------- */
 
-struct report {
-    const struct image_manifest *manifest;
-    struct bytes signer;
-    const json_t *details;            /* Only the summary, if the result has blobs. */
-    const struct kept_result *result; /* NULL: the report is attached. */
-    bool is_deleted;
-    const struct digest *layer; /* NULL unless the report is attached. */
-};
+bool scan_stored_of(struct bytes details, const struct kept_result *result, struct scan_stored *out)
+{
+    *out = (struct scan_stored){};
+    if (scan_text_report(details, &out->digest)) {
+        return true;
+    }
+    out->is_former = true;
+    if (result != NULL && result->findings.algorithm != 0) {
+        out->digest = result->findings;
+        return true;
+    }
+    if (!scan_text_has_findings(details)) {
+        return false;
+    }
+    out->text = details;
+    digest_of(DIGEST_SHA256, details, &out->digest);
+    return true;
+}
 
 struct reading {
     const struct image_scan *scan;
-    void (*take)(struct reading *reading, const struct report *report);
+    void (*take)(void *data, const struct image_report *report);
+    void *data;
+    json_t *refused; /* Collects the refused reports, unless it is NULL. */
     size_t cost, n_unverified;
     bool is_cut;
 };
-
-static bool has_blob(const struct report *report)
-{
-    return report->result != NULL && report->result->findings.algorithm != 0;
-}
 
 static bool has_keys(const struct image_scan *scan)
 {
     return scan->pipeline != NULL && scan->pipeline->trust != NULL;
 }
 
-static void take_fact(struct reading *reading, const struct evidence_case *one,
-                      const struct evidence_fact *fact, struct report report)
+static void take_report(struct reading *reading, struct bytes details, struct image_report report)
 {
-    json_t *details = fact_summary(one, fact);
-
-    report.signer = fact->signer;
     report.details = details;
-    report.layer = &fact->blob;
-    /* If a report was too long to store, only its scanner is known. */
-    reading->is_cut = reading->is_cut || json_object_get(details, "vulnerabilities") == NULL;
-    reading->take(reading, &report);
-    json_decref(details);
+    report.has_findings = scan_stored_of(details, report.result, &report.stored);
+    reading->is_cut = reading->is_cut || !report.has_findings;
+    reading->take(reading->data, &report);
 }
 
-static void read_attached(struct reading *reading, const struct image_manifest *manifest)
+static void take_fact(struct reading *reading, const struct evidence_case *one,
+                      const struct evidence_fact *fact, struct image_report report)
+{
+    json_t *summary = fact_summary(one, fact);
+
+    report.signer = fact->signer;
+    report.summary = summary;
+    report.layer = &fact->blob;
+    take_report(reading, fact->details, report);
+    json_decref(summary);
+}
+
+static bool read_refusal(struct reading *reading, const struct evidence_case *one)
+{
+    struct finding_refusal refusal;
+
+    if (!refused_reports_find(one, &refusal)) {
+        return false;
+    }
+    if (reading->refused != NULL) {
+        json_array_append_new(reading->refused,
+                              json_pack("{s:o, s:o, s:o}", "platform",
+                                        json_of_text_or_null(bytes_of_string(one->platform)),
+                                        "digest", json_of_digest(&refusal.evidence), "cause",
+                                        json_of_text(refusal.text)));
+    }
+    return true;
+}
+
+static struct scan_doubts read_attached(struct reading *reading,
+                                        const struct image_manifest *manifest)
 {
     static const struct evidence_rule rule = {.is_any_signer = true, .min = 1};
     const struct image_scan *scan = reading->scan;
@@ -137,22 +171,35 @@ static void read_attached(struct reading *reading, const struct image_manifest *
                                 .platform = manifest->platform,
                                 .parsed = &parsed};
     const struct findings *findings = &one.findings;
+    struct scan_doubts doubts;
 
     findings_load(scan->txn, scan->repository, manifest->digest, manifest->index,
                   &scan->pipeline->trust_revision, scan->now_ms, &one.findings);
     vulnerabilities_keep_reports(&one);
     for (size_t i = 0; i < findings->n_facts; i++) {
-        take_fact(reading, &one, &findings->facts[i], (struct report){.manifest = manifest});
+        take_fact(reading, &one, &findings->facts[i], (struct image_report){.manifest = manifest});
     }
     for (size_t i = 0; i < findings->n_withdrawn; i++) {
         take_fact(reading, &one, &findings->withdrawn[i],
-                  (struct report){.manifest = manifest, .is_deleted = true});
+                  (struct image_report){.manifest = manifest, .is_deleted = true});
     }
+    doubts = (struct scan_doubts){.is_unverified = findings->n_unverified > 0,
+                                  .is_refused = read_refusal(reading, &one),
+                                  .is_too_much = findings->is_too_much};
     reading->n_unverified += findings->n_unverified;
-    reading->is_cut = reading->is_cut || findings->is_too_much;
+    reading->is_cut = reading->is_cut || doubts.is_refused || doubts.is_too_much;
     reading->cost += findings->details;
     findings_release(&one.findings);
     parsed_facts_release(&parsed);
+    return doubts;
+}
+
+struct scan_doubts
+image_scan_visit_attached(const struct image_scan *scan, const struct digest *digest,
+                          void (*visit)(void *data, const struct image_report *report), void *data)
+{
+    return read_attached(&(struct reading){.scan = scan, .take = visit, .data = data},
+                         &(struct image_manifest){.digest = digest, .platform = ""});
 }
 
 static void read_results(struct reading *reading, const struct image_manifest *manifest)
@@ -163,14 +210,15 @@ static void read_results(struct reading *reading, const struct image_manifest *m
     {
         if (row.has_result) {
             struct bytes text = row.result.details;
-            json_t *details = json_loadb((const char *)text.data, text.size, 0, NULL);
+            json_t *summary = json_loadb((const char *)text.data, text.size, 0, NULL);
 
-            reading->is_cut = reading->is_cut ||
-                              json_object_get(details, "vulnerabilities") == NULL;
-            reading->take(reading, &(struct report){manifest, row.scanner, details, &row.result,
-                                                    false, NULL});
+            take_report(reading, text,
+                        (struct image_report){.manifest = manifest,
+                                              .signer = row.scanner,
+                                              .summary = summary,
+                                              .result = &row.result});
             reading->cost += text.size;
-            json_decref(details);
+            json_decref(summary);
         }
     }
 }
@@ -188,99 +236,47 @@ static bool read_reports(struct reading *reading, const struct image_manifest *m
     reading->cost += MANIFEST_COST;
     read_results(reading, manifest);
     if (has_keys(reading->scan)) {
-        read_attached(reading, manifest);
+        (void)read_attached(reading, manifest);
     }
     return true;
 }
 
+static void visit_manifest(void *reading, const struct image_manifest *manifest)
+{
+    (void)read_reports(reading, manifest);
+}
+
+bool image_scan_visit(struct image_scan *scan, const struct digest *root,
+                      void (*visit)(void *data, const struct image_report *report), void *data)
+{
+    struct reading reading = {.scan = scan, .take = visit, .data = data};
+    bool is_whole = image_walk_present(scan->txn, scan->repository, root, visit_manifest, &reading);
+
+    scan->cost += reading.cost;
+    return is_whole && !reading.is_cut;
+}
+
 /* --- their sum -------------------------------------------------------------------------------- */
+
+/* A report that has findings. */
+struct found {
+    struct scan_stored stored;
+    json_t *platform;
+    size_t counts[SEVERITIES], total;
+};
 
 struct sum {
     struct reading reading;
     bool is_scanned, is_root_scanned; /* is_scanned: the current manifest. */
-    const char *platform;             /* The current manifest's. */
     size_t n_waiting;
-    size_t most[SEVERITIES];     /* In one report; long ones count more than they name. */
-    json_t *entries[SEVERITIES]; /* For the list: by id, package and version. */
-    json_t *counted[SEVERITIES]; /* By id and package: platforms may differ in the version. */
     json_t *reports, *unscanned, *absent, *failures;
-    json_t *exceptions;    /* For the list: from scan_exceptions_for(); may be NULL. */
-    const json_t *details; /* The current report. */
-    size_t n_read;         /* Entries of blobs. */
-    json_t *to_count;      /* Without a list: the numbers of entries of the blobs, by digest. */
-    json_t *advisories;    /* NULL: they were not asked for. */
-    size_t n_unpacked;
+    struct found *found;
+    size_t n_found, room;
+    struct finding_list list;
+    size_t counts[SEVERITIES]; /* In the list. */
+    size_t most[SEVERITIES];   /* In one report whose findings are not all in the list. */
     bool is_incomplete, is_unreadable;
 };
-
-/* The reports about one platform follow each other. */
-static void add_platform(json_t *platforms, const char *platform)
-{
-    const char *last = json_string_value(json_array_get(platforms, json_array_size(platforms) - 1));
-
-    if (platform[0] != '\0' && (last == NULL || strcmp(last, platform) != 0)) {
-        json_array_append_new(platforms, json_string(platform));
-    }
-}
-
-static void sum_entry(void *data, const struct scan_entry *entry)
-{
-    const struct sum *sum = data;
-    json_t *entries = sum->entries[entry->severity], *known;
-    char key[3 * (SCAN_QUERY_MAX + 1)];
-
-    snprintf(key, sizeof key, "%s %s", entry->id, entry->package);
-    json_object_set_new(sum->counted[entry->severity], key, json_true());
-    if (!sum->reading.scan->has_list) {
-        return;
-    }
-    snprintf(key, sizeof key, "%s %s %.*s", entry->id, entry->package, (int)SCAN_QUERY_MAX,
-             entry->version != NULL ? entry->version : "");
-    known = json_object_get(entries, key);
-    if (known == NULL) {
-        known = scan_entry_json(entry);
-        json_object_set_new(known, "platforms", json_array());
-        scan_exceptions_mark(sum->reading.scan->txn, sum->exceptions, sum->details, known);
-        json_object_set_new(entries, key, known);
-    }
-    add_platform(json_object_get(known, "platforms"), sum->platform);
-}
-
-/* Add the n entries of a blob. */
-static void sum_blob(struct sum *sum, const struct digest *blob, size_t n)
-{
-    struct scan_source *source = sum->reading.scan->source;
-
-    if (sum->n_read + n > ENTRIES_MAX) {
-        sum->reading.is_cut = true;
-        return;
-    }
-    sum->n_read += n;
-    sum->details = source->findings(source, blob);
-    sum->is_unreadable = sum->is_unreadable || sum->details == NULL;
-    scan_each(sum->details, sum_entry, sum);
-    if (sum->advisories != NULL && sum->n_unpacked++ < UNPACKED_MAX) {
-        advisories_unpack(sum->advisories, json_object_get(sum->details, "advisories"));
-    }
-}
-
-/* Summaries have the numbers, but do not tell which entries two reports have in common. */
-static void count_blobs(struct sum *sum)
-{
-    bool has_others = json_object_size(sum->to_count) > 1;
-    struct digest blob;
-    const char *key;
-    json_t *n;
-
-    for (size_t i = 0; i < SEVERITIES; i++) {
-        has_others = has_others || json_object_size(sum->counted[i]) > 0;
-    }
-    json_object_foreach(has_others ? sum->to_count : NULL, key, n)
-    {
-        CHECK(digest_parse(bytes_of_string(key), &blob) == OK);
-        sum_blob(sum, &blob, (size_t)json_integer_value(n));
-    }
-}
 
 static const char *outcome_name(bool is_incomplete, size_t n_findings)
 {
@@ -288,11 +284,11 @@ static const char *outcome_name(bool is_incomplete, size_t n_findings)
 }
 
 /* The document takes counts and gaps. */
-static json_t *report_json(struct catalog_txn *txn, const struct report *report, json_t *counts,
-                           json_t *gaps)
+static json_t *report_json(struct catalog_txn *txn, const struct image_report *report,
+                           json_t *counts, json_t *gaps)
 {
     const struct kept_result *result = report->result;
-    const json_t *details = report->details;
+    const json_t *details = report->summary;
     json_t *document = json_pack(
         "{s:o, s:s?, s:o, s:s?, s:s?, s:s?, s:o, s:b, s:b}", "platform",
         json_of_text_or_null(bytes_of_string(report->manifest->platform)), "scanner",
@@ -302,6 +298,12 @@ static json_t *report_json(struct catalog_txn *txn, const struct report *report,
         (int)report->is_deleted, "is_attached", (int)(result == NULL));
 
     json_object_set_new(document, "incomplete", gaps);
+    if (bytes_equal_string(json_member_bytes(details, "time"), REPORT_TIME_UNREADABLE)) {
+        json_object_set_new(document, "time", json_null());
+    }
+    if (bytes_equal_string(json_member_bytes(details, "dbTime"), REPORT_TIME_UNREADABLE)) {
+        json_object_set_new(document, "database_time", json_null());
+    }
     if (result != NULL) {
         json_object_set_new(document, "time", stamp_json(txn, result->time_ms));
         json_object_set_new(document, "database_time", json_of_time(result->database_ms));
@@ -311,38 +313,33 @@ static json_t *report_json(struct catalog_txn *txn, const struct report *report,
     return document;
 }
 
-static void sum_report(struct reading *reading, const struct report *report)
+static void sum_report(void *data, const struct image_report *report)
 {
-    struct sum *sum = container_of(reading, struct sum, reading);
-    json_t *gaps = scan_gaps_json(report->details, report->result != NULL);
-    json_t *counts = json_object(),
-           *document = report_json(reading->scan->txn, report, counts, gaps);
-    bool is_incomplete = json_array_size(gaps) > 0 ||
-                         json_object_get(report->details, "nothing") != NULL ||
-                         json_object_get(report->details, "vulnerabilities") == NULL;
-    char key[DIGEST_TEXT_MAX];
-    size_t total = 0;
+    struct sum *sum = data;
+    const struct image_scan *scan = sum->reading.scan;
+    json_t *gaps = scan_gaps_json(report->summary, report->result != NULL);
+    json_t *counts = json_object(), *document = report_json(scan->txn, report, counts, gaps);
+    bool is_incomplete = json_array_size(gaps) > 0 || !report->has_findings ||
+                         json_object_get(report->summary, "nothing") != NULL;
+    struct found found = {.stored = report->stored};
 
     for (size_t i = 0; i < SEVERITIES; i++) {
-        size_t n = scan_count(report->details, i);
-
-        total += n;
-        sum->most[i] = n > sum->most[i] ? n : sum->most[i];
-        json_object_set_new(counts, severity_names[i], json_integer((json_int_t)n));
+        found.counts[i] = scan_summary_total(report->summary, i);
+        found.total += found.counts[i];
+        json_object_set_new(counts, severity_names[i], json_integer((json_int_t)found.counts[i]));
     }
-    if (!has_blob(report)) {
-        sum->details = report->details;
-        scan_each(sum->details, sum_entry, sum);
-    } else if (total > 0 && reading->scan->has_list) {
-        sum_blob(sum, &report->result->findings, total);
-    } else if (total > 0) {
-        digest_format(&report->result->findings, key);
-        json_object_set_new(sum->to_count, key, json_integer((json_int_t)total));
+    if (found.total > 0 && report->has_findings) {
+        found.platform = json_of_text(bytes_of_string(report->manifest->platform));
+        sum->found = array_grow(sum->found, sum->n_found, &sum->room, sizeof found);
+        sum->found[sum->n_found++] = found;
     }
-    if (sum->advisories != NULL && report->layer != NULL && !report->is_deleted) {
+    if (!report->has_findings) {
+        json_object_set_new(document, "is_too_large", json_true());
+    }
+    if (scan->has_advisories && report->layer != NULL && !report->is_deleted) {
         json_object_set_new(document, "attachment", json_of_digest(report->layer));
     }
-    json_object_set_new(document, "outcome", json_string(outcome_name(is_incomplete, total)));
+    json_object_set_new(document, "outcome", json_string(outcome_name(is_incomplete, found.total)));
     json_array_append_new(sum->reports, document);
     sum->is_incomplete = sum->is_incomplete || is_incomplete;
     sum->is_scanned = sum->is_scanned || !report->is_deleted;
@@ -378,7 +375,6 @@ static void sum_manifest(void *data, const struct image_manifest *manifest)
     const struct image_scan *scan = sum->reading.scan;
 
     sum->is_scanned = false;
-    sum->platform = manifest->platform;
     if (!read_reports(&sum->reading, manifest)) {
         return;
     }
@@ -396,25 +392,136 @@ static void sum_manifest(void *data, const struct image_manifest *manifest)
     }
 }
 
-/* The worst first, and no more than fit into one answer. The counts include the rest. */
-static json_t *list_json(const struct sum *sum)
-{
-    json_t *list = json_array(), *entry;
-    const char *key;
-    size_t size = 0;
+/* --- their findings --------------------------------------------------------------------------- */
 
-    for (size_t i = 0; i < SEVERITIES; i++) {
-        json_object_foreach(sum->entries[i], key, entry)
-        {
-            size += json_dumpb(entry, NULL, 0, JSON_COMPACT);
-            if (size > LIST_MAX) {
-                return list;
-            }
-            json_array_append(list, entry);
-        }
+/* Summaries have the numbers, but do not tell which findings two reports have in common. */
+static bool needs_findings(const struct sum *sum)
+{
+    const struct image_scan *scan = sum->reading.scan;
+    bool has_others = false;
+
+    for (size_t i = 1; i < sum->n_found; i++) {
+        has_others |= !digest_equal(&sum->found[i].stored.digest, &sum->found[0].stored.digest);
     }
-    return list;
+    return scan->source != NULL && (scan->has_list || has_others);
 }
+
+/* Returns false if the list lacks some of them. */
+static bool add_findings(struct sum *sum, const struct found *found, size_t *n_read)
+{
+    struct scan_source *source = sum->reading.scan->source;
+    const struct scan_report *report;
+
+    if (*n_read + found->total > FINDINGS_READ_MAX) {
+        sum->reading.is_cut = true;
+        return false;
+    }
+    *n_read += found->total;
+    report = source->report(source, &found->stored);
+    if (report == NULL) {
+        sum->is_unreadable = true;
+        return false;
+    }
+    (void)finding_list_add(&sum->list, report, json_string_value(found->platform));
+    sum->reading.is_cut = sum->reading.is_cut || report->is_partial;
+    return !report->is_partial;
+}
+
+static void sum_findings(struct sum *sum)
+{
+    bool is_needed = needs_findings(sum);
+    size_t n_read = 0;
+
+    for (const struct found *found = sum->found; found != NULL && found < sum->found + sum->n_found;
+         found++) {
+        if (!is_needed || !add_findings(sum, found, &n_read)) {
+            for (size_t i = 0; i < SEVERITIES; i++) {
+                sum->most[i] = found->counts[i] > sum->most[i] ? found->counts[i] : sum->most[i];
+            }
+        }
+        json_decref(found->platform);
+    }
+    finding_list_count(&sum->list, sum->counts);
+    finding_list_sort(&sum->list);
+    sum->reading.cost += n_read * FINDING_COST;
+}
+
+/* A position is the stamp of the reports and the number of a row, so that the pages of a list
+ * cannot come from different scans. */
+static void write_stamp(const struct sum *sum, char out[STAMP_DIGITS + 1])
+{
+    char text[DIGEST_TEXT_MAX];
+    struct buffer digests;
+    struct digest stamp;
+
+    buffer_init(&digests, (sum->n_found + 1) * DIGEST_TEXT_MAX);
+    for (size_t i = 0; i < sum->n_found; i++) {
+        digest_format(&sum->found[i].stored.digest, text);
+        buffer_append_string(&digests, text);
+    }
+    buffer_print(&digests, "%zu", sum->list.n); /* It is less while a report is unreadable. */
+    digest_of(DIGEST_SHA256, buffer_view(&digests), &stamp);
+    buffer_release(&digests);
+    digest_format(&stamp, text);
+    snprintf(out, STAMP_DIGITS + 1, "%.*s", STAMP_DIGITS, strchr(text, ':') + 1);
+}
+
+/* SIZE_MAX: the position is not of this list. */
+static size_t first_row(struct bytes last, const char *stamp)
+{
+    uint64_t row = 0;
+
+    return last.size == 0 || (bytes_starts_with(last, bytes_of_string(stamp)) &&
+                              bytes_to_uint(bytes_slice(last, STAMP_DIGITS, last.size), &row) == OK)
+               ? row
+               : SIZE_MAX;
+}
+
+static size_t end_row(const struct image_scan *scan, const struct finding_list *list)
+{
+    size_t end = 0;
+
+    for (size_t i = 0; i < SEVERITIES && (scan->n_severities == 0 || i < scan->n_severities); i++) {
+        end += list->counts[i];
+    }
+    return scan->list_max > 0 && scan->list_max < end ? scan->list_max : end;
+}
+
+static void add_list(struct image_scan *scan, const struct sum *sum, json_t *document)
+{
+    const struct finding_list *list = &sum->list;
+    json_t *exceptions = scan_exceptions_for(
+        scan->txn, scan->target.size > 0 ? scan->target : scan->repository, scan->now_ms);
+    json_t *rows = json_array(), *advisories = scan->has_advisories ? json_object() : NULL;
+    size_t i = 0, end = end_row(scan, list), size = 0;
+    char stamp[STAMP_DIGITS + 1] = "";
+
+    if (scan->is_paged) {
+        write_stamp(sum, stamp);
+        i = first_row(scan->last, stamp);
+        scan->is_stale = i == SIZE_MAX;
+    }
+    for (; i < end && size < PAGE_SIZE_MAX; i++) {
+        json_t *row = finding_list_json(list, i);
+
+        json_object_set_new(row, "platforms", finding_list_platforms(list, i));
+        finding_list_mark(list, i, scan->txn, exceptions, row);
+        if (advisories != NULL) {
+            size += finding_list_add_advisory(list, i, advisories, row);
+        }
+        size = scan->is_paged ? size + json_dumpb(row, NULL, 0, JSON_COMPACT) : 0;
+        json_array_append_new(rows, row);
+    }
+    json_object_update_new(document,
+                           json_pack("{s:o, s:o*}", "list", rows, "advisories", advisories));
+    if (scan->is_paged) {
+        json_object_set_new(document, "last",
+                            i < end ? json_sprintf("%s%zu", stamp, i) : json_null());
+    }
+    json_decref(exceptions);
+}
+
+/* --- the document ----------------------------------------------------------------------------- */
 
 static bool has_scanner(const struct image_scan *scan)
 {
@@ -431,17 +538,38 @@ static bool has_scanner(const struct image_scan *scan)
 /* Is anything known to be missing, or not known to be there? */
 static bool lacks_something(const struct sum *sum)
 {
-    return sum->is_incomplete || sum->is_unreadable || sum->reading.is_cut || sum->n_waiting > 0 ||
+    return (sum->reading.scan->doubts_unverified && sum->reading.n_unverified > 0) ||
+           sum->is_incomplete || sum->is_unreadable || sum->reading.is_cut || sum->n_waiting > 0 ||
            json_array_size(sum->reports) == 0 || json_array_size(sum->unscanned) > 0 ||
            json_array_size(sum->failures) > 0;
 }
 
+/* The document takes the lists of the sum. */
+static json_t *sum_json(const struct sum *sum)
+{
+    json_t *counts = json_object();
+    size_t total = 0;
+
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        size_t n = sum->counts[i] > sum->most[i] ? sum->counts[i] : sum->most[i];
+
+        json_object_set_new(counts, severity_names[i], json_integer((json_int_t)n));
+        total += n;
+    }
+    return json_pack("{s:o, s:o, s:o, s:o, s:I, s:I, s:b, s:b, s:o, s:o, s:s}", "counts", counts,
+                     "reports", sum->reports, "unscanned", sum->unscanned, "failures",
+                     sum->failures, "waiting", (json_int_t)sum->n_waiting, "unverified",
+                     (json_int_t)sum->reading.n_unverified, "is_cut",
+                     (int)(sum->reading.is_cut || sum->is_unreadable), "is_unreadable",
+                     (int)sum->is_unreadable, "absent", sum->absent, "refused",
+                     sum->reading.refused, "outcome", outcome_name(lacks_something(sum), total));
+}
+
 json_t *image_scan_json(struct image_scan *scan, const struct digest *root)
 {
-    struct sum sum = {.reading = {.scan = scan, .take = sum_report}};
-    json_t *counts, *document;
+    struct sum sum = {.reading = {.scan = scan, .take = sum_report, .data = &sum}};
     bool is_covered = has_keys(scan) || has_scanner(scan);
-    size_t total = 0;
+    json_t *document;
 
     if (!is_covered && table_count(scan->txn, TABLE_SCANS) == 0) {
         return json_null();
@@ -450,43 +578,22 @@ json_t *image_scan_json(struct image_scan *scan, const struct digest *root)
     sum.unscanned = json_array();
     sum.absent = json_array();
     sum.failures = json_array();
-    for (size_t i = 0; i < SEVERITIES; i++) {
-        sum.entries[i] = json_object();
-        sum.counted[i] = json_object();
-    }
-    sum.to_count = json_object();
-    if (scan->has_list) {
-        sum.exceptions = scan_exceptions_for(
-            scan->txn, scan->target.size > 0 ? scan->target : scan->repository, scan->now_ms);
-        sum.advisories = scan->has_advisories ? json_object() : NULL;
-    }
+    sum.reading.refused = json_array();
     if (!image_walk_present(scan->txn, scan->repository, root, sum_manifest, &sum)) {
         sum.reading.is_cut = true;
     }
     json_array_extend(sum.unscanned, sum.absent);
-    count_blobs(&sum);
-    json_decref(sum.to_count);
-    json_decref(sum.exceptions);
-    scan->cost += sum.reading.cost + sum.n_read * ENTRY_COST;
-    counts = json_object();
-    document = json_pack(
-        "{s:o, s:o, s:o, s:o, s:I, s:I, s:b, s:b, s:o*, s:o*}", "counts", counts, "reports",
-        sum.reports, "unscanned", sum.unscanned, "failures", sum.failures, "waiting",
-        (json_int_t)sum.n_waiting, "unverified", (json_int_t)sum.reading.n_unverified, "is_cut",
-        (int)(sum.reading.is_cut || sum.is_unreadable), "is_unreadable", (int)sum.is_unreadable,
-        "list", scan->has_list ? list_json(&sum) : NULL, "advisories", sum.advisories);
-    for (size_t i = 0; i < SEVERITIES; i++) {
-        size_t n = json_object_size(sum.counted[i]);
-
-        json_object_set_new(counts, severity_names[i],
-                            json_integer((json_int_t)(n > sum.most[i] ? n : sum.most[i])));
-        total += n + sum.most[i];
-        json_decref(sum.entries[i]);
-        json_decref(sum.counted[i]);
+    sum_findings(&sum);
+    document = sum_json(&sum);
+    if (json_array_size(sum.reports) == 0) {
+        json_object_set_new(document, "has_scanner", json_boolean(has_scanner(scan)));
     }
-    json_object_set_new(document, "absent", sum.absent);
-    json_object_set_new(document, "outcome",
-                        json_string(outcome_name(lacks_something(&sum), total)));
+    if (scan->has_list && scan->source != NULL) {
+        add_list(scan, &sum, document);
+    }
+    scan->cost += sum.reading.cost;
+    finding_list_release(&sum.list);
+    free(sum.found);
     /* Without a scanner here, it may still have been scanned in another repository. */
     if (!is_covered && json_array_size(sum.reports) == 0) {
         json_decref(document);
@@ -500,61 +607,82 @@ json_t *image_scan_json(struct image_scan *scan, const struct digest *root)
 struct absence {
     struct reading reading;
     struct scan_query query;
-    char entry[SCAN_QUERY_MAX + 3]; /* How its entries begin in the text of details. */
     const struct scan_witness *witness;
     bool is_witnessed, is_root_witnessed; /* is_witnessed: the current manifest. */
     bool has_image, is_refuted;
 };
 
-uint64_t image_scan_known_ms(const json_t *details)
+struct scan_witness scan_witness_of(struct bytes signer, struct bytes scanner, uint64_t known_ms)
+{
+    struct scan_witness witness = {.signer = signer, .known_ms = known_ms};
+    ptrdiff_t at = bytes_find(scanner, '@');
+
+    digest_of(DIGEST_SHA256, at >= 0 ? bytes_slice(scanner, 0, (size_t)at) : scanner,
+              &witness.tool);
+    return witness;
+}
+
+/* The time of an attached report's database, or else of its scan; 0: it has neither. */
+static uint64_t known_ms_of(const json_t *summary)
 {
     uint64_t time_ms;
 
-    return clock_parse(json_member_bytes(details, "dbTime"), &time_ms) == OK ||
-                   clock_parse(json_member_bytes(details, "time"), &time_ms) == OK
+    return clock_parse(json_member_bytes(summary, "dbTime"), &time_ms) == OK ||
+                   clock_parse(json_member_bytes(summary, "time"), &time_ms) == OK
                ? time_ms
                : 0;
 }
 
-static void check_report(struct reading *reading, const struct report *report)
+struct scan_witness scan_witness_of_report(struct bytes signer, const json_t *summary,
+                                           const struct kept_result *result)
 {
-    struct absence *absence = container_of(reading, struct absence, reading);
-    const json_t *details = report->details;
-    uint64_t known_ms = report->result != NULL ? report->result->database_ms
-                                               : image_scan_known_ms(details);
-    /* A witness of an earlier version has found the vulnerability with the same blind spots. */
-    unsigned gaps = scan_gaps_of(details, report->result != NULL) &
-                    ~SCAN_GAP_BIT(SCAN_GAP_OLD_WORKER);
-    json_t *matches = json_array();
-    /* may_be_in_results() has searched the blobs. */
-    bool has_all_ids = has_blob(report) || scan_query_match(&absence->query, details, matches);
-
-    if (json_array_size(matches) > 0) {
-        absence->is_refuted = true;
-    } else if (bytes_equal(report->signer, absence->witness->signer) &&
-               known_ms >= absence->witness->known_ms && has_all_ids && !report->is_deleted &&
-               gaps == 0 && json_object_get(details, "nothing") == NULL) {
-        absence->is_witnessed = true;
-    }
-    json_decref(matches);
+    return scan_witness_of(signer, json_member_bytes(summary, "scanner"),
+                           result != NULL ? result->database_ms : known_ms_of(summary));
 }
 
-/* When a vulnerability is new, every release has it. This spares parsing them all. A blob that
- * cannot be read may have it. */
+static bool would_find_again(const struct image_report *report, const struct scan_witness *witness)
+{
+    struct scan_witness own =
+        scan_witness_of_report(report->signer, report->summary, report->result);
+
+    return bytes_equal(own.signer, witness->signer) && digest_equal(&own.tool, &witness->tool) &&
+           own.known_ms >= witness->known_ms;
+}
+
+/* A report that cannot be read may have it. */
+static bool may_have(const struct absence *absence, const struct scan_stored *stored)
+{
+    struct scan_source *source = absence->reading.scan->source;
+
+    return source->find(source, stored, &absence->query) != SCAN_ABSENT;
+}
+
+static void check_report(void *data, const struct image_report *report)
+{
+    struct absence *absence = data;
+    const json_t *summary = report->summary;
+    /* A witness of an earlier version has found the vulnerability with the same blind spots. */
+    unsigned gaps = scan_gaps_of(summary, report->result != NULL) &
+                    ~SCAN_GAP_BIT(SCAN_GAP_OLD_WORKER);
+
+    if (!report->has_findings || (report->result == NULL && may_have(absence, &report->stored))) {
+        absence->is_refuted = true;
+    } else if (would_find_again(report, absence->witness) && !report->is_deleted && gaps == 0 &&
+               json_object_get(summary, "nothing") == NULL) {
+        absence->is_witnessed = true;
+    }
+}
+
+/* When a vulnerability is new, every release has it. This spares parsing all their summaries. */
 static bool may_be_in_results(const struct absence *absence, const struct digest *digest)
 {
-    const struct image_scan *scan = absence->reading.scan;
+    struct scan_stored stored;
     struct scan_record row;
 
-    SCAN_FOR_EACH(row, scan->txn, digest)
+    SCAN_FOR_EACH(row, absence->reading.scan->txn, digest)
     {
-        const struct kept_result *result = &row.result;
-
-        if (row.has_result && (result->findings.algorithm != 0
-                                   ? scan->source->find(scan->source, &result->findings,
-                                                        &absence->query) != SCAN_ABSENT
-                                   : memmem(result->details.data, result->details.size,
-                                            absence->entry, strlen(absence->entry)) != NULL)) {
+        if (row.has_result && (!scan_stored_of(row.result.details, &row.result, &stored) ||
+                               may_have(absence, &stored))) {
             return true;
         }
     }
@@ -587,13 +715,13 @@ static void check_manifest(void *data, const struct image_manifest *manifest)
 bool image_scan_lacks(struct image_scan *scan, const struct digest *root, const char *id,
                       const struct scan_witness *witness)
 {
-    struct absence absence = {.reading = {.scan = scan, .take = check_report}, .witness = witness};
+    struct absence absence = {.reading = {.scan = scan, .take = check_report, .data = &absence},
+                              .witness = witness};
     bool is_whole;
 
     if (scan_query_read(bytes_of_string(id), BYTES_NONE, &absence.query, NULL) != OK) {
         return false;
     }
-    snprintf(absence.entry, sizeof absence.entry, "\"%.*s ", (int)SCAN_QUERY_MAX, id);
     is_whole = image_walk_present(scan->txn, scan->repository, root, check_manifest, &absence);
     scan->cost += WALK_COST + absence.reading.cost;
     return is_whole && absence.has_image && !absence.is_refuted && !absence.reading.is_cut;

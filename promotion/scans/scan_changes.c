@@ -2,122 +2,225 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "promotion/evidence/severity.h"
-#include "promotion/record/scan_search.h"
+#include "base/text/letters.h"
+#include "promotion/reports/scan_match.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/reports/severity.h"
 
-#include <string.h>
+constexpr size_t TEXT_MAX = 300;            /* Bytes of each text in a change. */
+constexpr size_t LIST_MAX = 64;             /* The most aliases or paths of a change. */
+constexpr size_t LIST_SIZE_MAX = 16 * 1024; /* The most bytes of either list, as text. */
+/* Results that were stored below LEVEL_12 may have cut names and versions of these sizes. */
+constexpr size_t CUT_NAME_MIN = 87;
+constexpr size_t CUT_VERSION_MIN = 34;
 
-/* What one result says of a vulnerability, over all of its packages. */
+/* What the result before has said of a finding. */
 struct rating {
-    size_t severity; /* The worst; SEVERITIES: the result does not name it. */
-    bool is_fixable; /* In some package. */
+    size_t severity; /* SEVERITIES: it did not have the finding. */
+    bool is_fixable;
 };
 
+/* How much that result tells of a finding's package. Without a version, the finding counts as known
+ * for all versions, and without a name for all packages. */
+enum detail { NO_NAME, NO_VERSION, WHOLE, DETAILS };
+
 struct comparison {
-    const json_t *before, *now;
-    json_t *old, *current; /* By name: a rating, as 2 * severity + is_fixable. */
+    json_t *known[DETAILS]; /* Sets of findings, with 2 * severity + is_fixable as values. */
+    bool is_only_counted[SEVERITIES]; /* The result before did not name all of this severity. */
+    json_t *told;                     /* The names of the vulnerabilities so far, as keys. */
     json_t *changes;
+    size_t size; /* The bytes of the changes as text. */
     size_t n_unnamed[SEVERITIES];
 };
 
-const char *scan_common_name(const json_t *details, const char *id)
-{
-    const json_t *alias;
-    size_t i;
+/* --- what was known --------------------------------------------------------------------------- */
 
-    json_array_foreach(json_object_get(json_object_get(details, "aliases"), id), i, alias)
-    {
-        if (strncmp(id, "CVE-", 4) != 0 && json_string_length(alias) <= SCAN_QUERY_MAX &&
-            bytes_starts_with(json_bytes(alias), BYTES_LITERAL("CVE-"))) {
-            return json_string_value(alias);
+static enum detail detail_of(const struct scan_package *package)
+{
+    if (package->purls.first != package->purls.end) {
+        return WHOLE;
+    }
+    if (package->name[0] == '\0' || strlen(package->name) >= CUT_NAME_MIN) {
+        return NO_NAME;
+    }
+    return package->version[0] == '\0' || strlen(package->version) >= CUT_VERSION_MIN ? NO_VERSION
+                                                                                      : WHOLE;
+}
+
+/* The finding as a set of this detail has it, under only one of its IDs. */
+static struct scan_finding reduced(const struct scan_finding *finding, const char *id,
+                                   enum detail detail)
+{
+    static const struct scan_package any = {.name = "", .version = ""};
+
+    return (struct scan_finding){.ids = {id, id + strlen(id) + 1},
+                                 .package = detail == NO_NAME ? &any : finding->package};
+}
+
+static enum scan_likeness likeness_of(enum detail detail)
+{
+    return detail == WHOLE ? SAME_VERSION : SAME_PACKAGE;
+}
+
+/* The rating so far, together with the one that the set of this detail has for the finding. */
+static struct rating add_known(struct rating rating, const struct comparison *comparison,
+                               const struct scan_finding *finding, enum detail detail)
+{
+    const json_t *set = comparison->known[detail];
+    const json_t *value =
+        json_object_size(set) > 0 ? scan_set_find(set, finding, likeness_of(detail)) : NULL;
+    size_t known = value != NULL ? (size_t)json_integer_value(value) : (size_t)2 * SEVERITIES;
+
+    return (struct rating){known / 2 < rating.severity ? known / 2 : rating.severity,
+                           rating.is_fixable || known % 2 == 1};
+}
+
+/* It is known by each of its IDs, since its name changes when a database adds a CVE to it. */
+static void note_known(struct comparison *comparison, const struct scan_finding *finding)
+{
+    enum detail detail = detail_of(finding->package);
+
+    SCAN_TEXT_FOR_EACH (id, finding->ids) {
+        struct scan_finding key = reduced(finding, id, detail);
+        struct rating sum = add_known((struct rating){finding->severity, finding->is_fixable},
+                                      comparison, &key, detail);
+
+        scan_set_put(comparison->known[detail], &key, likeness_of(detail),
+                     json_integer(2 * (json_int_t)sum.severity + sum.is_fixable));
+    }
+}
+
+static void note_before(struct comparison *comparison, const json_t *summary,
+                        const struct scan_report *before)
+{
+    size_t n_named[SEVERITIES] = {};
+
+    for (size_t i = 0; i < before->n_findings; i++) {
+        note_known(comparison, &before->findings[i]);
+        n_named[before->findings[i].severity]++;
+    }
+    for (size_t i = 0; before->is_partial && i < SEVERITIES; i++) {
+        comparison->is_only_counted[i] = scan_summary_total(summary, i) > n_named[i];
+    }
+}
+
+static struct rating rating_before(const struct comparison *comparison,
+                                   const struct scan_finding *finding)
+{
+    const char *const ids[] = {scan_finding_name(finding), finding->ids.first};
+    struct rating rating = {SEVERITIES, false};
+
+    for (size_t i = 0; i < (ids[0] == ids[1] ? 1 : 2); i++) {
+        for (enum detail detail = 0; detail < DETAILS; detail++) {
+            struct scan_finding key = reduced(finding, ids[i], detail);
+
+            rating = add_known(rating, comparison, &key, detail);
         }
     }
-    return id;
+    return rating;
 }
 
-/* The rating so far, together with the one that is kept under the name. */
-static struct rating add_kept(struct rating rating, const json_t *ratings, const char *name)
-{
-    size_t kept = (size_t)json_member_int(ratings, name, (int64_t)2 * SEVERITIES);
-
-    return (struct rating){kept / 2 < rating.severity ? kept / 2 : rating.severity,
-                           rating.is_fixable || kept % 2 == 1};
-}
-
-static void keep(json_t *ratings, const char *name, const struct scan_entry *entry)
-{
-    struct rating sum =
-        add_kept((struct rating){entry->severity, entry->is_fixable}, ratings, name);
-
-    json_object_set_new_nocheck(ratings, name,
-                                json_integer(2 * (json_int_t)sum.severity + sum.is_fixable));
-}
-
-static void note_old(void *data, const struct scan_entry *entry)
-{
-    struct comparison *comparison = data;
-
-    keep(comparison->old, entry->id, entry);
-    keep(comparison->old, scan_common_name(comparison->before, entry->id), entry);
-}
+/* --- what has changed ------------------------------------------------------------------------- */
 
 /* NULL: none. */
 static const char *change_of(const struct comparison *comparison, struct rating old,
-                             const struct scan_entry *entry)
+                             const struct scan_finding *finding)
 {
     if (old.severity == SEVERITIES) {
-        return scan_is_only_counted(comparison->before, entry->severity) ? NULL : "new";
+        return comparison->is_only_counted[finding->severity] ? NULL : "new";
     }
-    if (entry->severity < old.severity) {
+    if (finding->severity < old.severity) {
         return "more_severe";
     }
-    return entry->is_fixable && !old.is_fixable ? "fixable" : NULL;
+    return finding->is_fixable && !old.is_fixable ? "fixable" : NULL;
 }
 
-static void note_current(void *data, const struct scan_entry *entry)
+static json_t *start_of(struct bytes text)
 {
-    struct comparison *comparison = data;
-    const char *name = scan_common_name(comparison->now, entry->id), *change;
-    struct rating old = {SEVERITIES, false};
-    json_t *details;
-
-    old = add_kept(add_kept(old, comparison->old, name), comparison->old, entry->id);
-    change = change_of(comparison, old, entry);
-    if (change == NULL || json_object_get(comparison->current, name) != NULL) {
-        return;
-    }
-    keep(comparison->current, name, entry);
-    if (json_array_size(comparison->changes) == SCAN_CHANGES_NAMED_MAX) {
-        comparison->n_unnamed[entry->severity]++;
-        return;
-    }
-    details = scan_entry_json(entry);
-    if (details == NULL) { /* The package's name was cut within a character. */
-        struct scan_entry bare = *entry;
-
-        bare.package[0] = '\0';
-        details = scan_entry_json(&bare);
-    }
-    json_object_set_new(details, "vulnerability", json_string(name));
-    json_object_set_new(details, "change", json_string(change));
-    if (strcmp(change, "more_severe") == 0) {
-        json_object_set_new(details, "previous_severity",
-                            json_string(severity_names[old.severity]));
-    }
-    json_array_append_new(comparison->changes, details);
+    return json_of_text_or_null(letters_start(text, TEXT_MAX));
 }
 
-json_t *scan_changes(const json_t *before, const json_t *now)
+/* All texts but one. NULL: there are none, or too many. */
+static json_t *list_of(struct scan_texts texts, const char *but)
 {
-    struct comparison comparison = {before, now, .changes = json_array()};
+    json_t *list = json_array();
 
-    if (before == NULL || json_object_get(before, "nothing") != NULL) {
+    SCAN_TEXT_FOR_EACH (text, texts) {
+        if (strcmp(text, but) != 0 && json_array_size(list) <= LIST_MAX) {
+            json_array_append_new(list, json_string(text));
+        }
+    }
+    if (json_array_size(list) == 0 || json_array_size(list) > LIST_MAX ||
+        json_dumpb(list, NULL, 0, JSON_COMPACT) > LIST_SIZE_MAX) {
+        json_decref(list);
+        return NULL;
+    }
+    return list;
+}
+
+static json_t *change_json(const struct scan_finding *finding, const char *change,
+                           struct rating old)
+{
+    const struct scan_package *package = finding->package;
+    const char *name = scan_finding_name(finding), *purl = package->purls.first;
+    bool has_purl = purl != package->purls.end && strlen(purl) <= TEXT_MAX;
+    json_t *fixed = scan_texts_joined(finding->fixed);
+    json_t *row =
+        json_pack("{s:o, s:o*, s:o, s:o, s:s*, s:o*, s:s, s:b, s:o, s:s, s:s*}", "vulnerability",
+                  start_of(bytes_of_string(name)), "aliases", list_of(finding->ids, name),
+                  "package", start_of(bytes_of_string(package->name)), "version",
+                  start_of(bytes_of_string(package->version)), "purl", has_purl ? purl : NULL,
+                  "paths", list_of(package->paths, ""), "severity",
+                  severity_names[finding->severity], "is_fixable", (int)finding->is_fixable,
+                  "fixed_in", start_of(json_bytes(fixed)), "change", change, "previous_severity",
+                  strcmp(change, "more_severe") == 0 ? severity_names[old.severity] : NULL);
+
+    json_decref(fixed);
+    return row;
+}
+
+static void note_now(struct comparison *comparison, const struct scan_finding *finding)
+{
+    const char *name = scan_finding_name(finding), *change;
+    struct rating old;
+    json_t *row;
+
+    if (json_object_get(comparison->told, name) != NULL) {
+        return;
+    }
+    old = rating_before(comparison, finding);
+    change = change_of(comparison, old, finding);
+    if (change == NULL) {
+        return;
+    }
+    json_object_set_new(comparison->told, name, json_null());
+    /* One change takes less than a quarter of the limit. */
+    if (json_array_size(comparison->changes) == SCAN_CHANGES_NAMED_MAX ||
+        comparison->size > SCAN_CHANGES_MAX / 4 * 3) {
+        comparison->n_unnamed[finding->severity]++;
+        return;
+    }
+    row = change_json(finding, change, old);
+    comparison->size += json_dumpb(row, NULL, 0, JSON_COMPACT) + 1;
+    json_array_append_new(comparison->changes, row);
+}
+
+json_t *scan_changes(const json_t *summary, const struct scan_report *before,
+                     const struct scan_report *now)
+{
+    struct comparison comparison = {.changes = json_array()};
+
+    if (json_object_get(summary, "nothing") != NULL) {
         return comparison.changes;
     }
-    comparison.old = json_object();
-    comparison.current = json_object();
-    scan_each(before, note_old, &comparison);
-    scan_each(now, note_current, &comparison);
+    comparison.told = json_object();
+    for (size_t i = 0; i < DETAILS; i++) {
+        comparison.known[i] = json_object();
+    }
+    note_before(&comparison, summary, before);
+    for (size_t i = 0; i < now->n_findings; i++) {
+        note_now(&comparison, &now->findings[i]);
+    }
     for (size_t i = 0; i < SEVERITIES; i++) {
         if (comparison.n_unnamed[i] > 0) {
             json_array_append_new(comparison.changes,
@@ -125,7 +228,9 @@ json_t *scan_changes(const json_t *before, const json_t *now)
                                             (json_int_t)comparison.n_unnamed[i]));
         }
     }
-    json_decref(comparison.old);
-    json_decref(comparison.current);
+    for (size_t i = 0; i < DETAILS; i++) {
+        json_decref(comparison.known[i]);
+    }
+    json_decref(comparison.told);
     return comparison.changes;
 }

@@ -4,26 +4,20 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/pack.h"
-#include "promotion/evidence/severity.h"
-#include "promotion/policy/pipeline.h"
-#include "promotion/record/apply.h"
 #include "promotion/record/image_walk.h"
-#include "promotion/record/promotion.h"
 #include "promotion/record/scan_exceptions.h"
-#include "promotion/record/scan_search.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/reports/severity.h"
+#include "promotion/scans/migrations/former_news.h"
 #include "promotion/scans/scan_changes.h"
 #include "promotion/scans/scan_marks.h"
-#include "store/catalog/apply.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/replay.h"
-#include "store/catalog/scans/scan_commands.h"
-#include "store/catalog/scans/scans.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -34,27 +28,15 @@
  * repositories, so a record can stand for more vulnerabilities ("more") and more repositories
  * ("other_places") than its first. */
 
-constexpr unsigned LOOKS_MAX = 20000; /* For one result: manifests in the search for an index. */
-constexpr unsigned RECORDS_MAX = 10;  /* For one result and repository. */
+constexpr unsigned RECORDS_MAX = 10; /* For one result and repository. */
 constexpr unsigned SEPARATE_MAX =
     50; /* Repositories of one image that get records and marks of their own. */
 constexpr unsigned GROUP_MAX = 500; /* The others share records, this many each. */
 
-struct news {
-    const struct command_context *context;
-    struct digest digest;
-    struct bytes scanner;
-    size_t looks;
-    json_t *before, *now; /* The details of the two results, if the catalog has their findings. */
-    /* Below LEVEL_8: */
-    json_t *known; /* By name: null if it was there before, else its worst entry. */
-    json_t *fresh; /* The names of the latter, the worst first. */
-};
-
 /* --- where the image is ----------------------------------------------------------------------- */
 
 struct index_search {
-    struct news *news;
+    struct scan_news *news;
     bool is_found;
 };
 
@@ -66,8 +48,7 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     search->news->looks++;
 }
 
-/* A tag of the image, or of an index with it; empty: none. Borrowed from the transaction. */
-static struct bytes find_tag(struct news *news, struct bytes repository)
+struct bytes scan_news_tag(struct scan_news *news, struct bytes repository)
 {
     struct catalog_txn *txn = news->context->txn;
     struct index_search search = {news, false};
@@ -86,14 +67,14 @@ static struct bytes find_tag(struct news *news, struct bytes repository)
         if (search.is_found) {
             return tag;
         }
-        if (news->looks >= LOOKS_MAX) {
+        if (news->looks >= SCAN_LOOKS_MAX) {
             break;
         }
     }
     return BYTES_NONE;
 }
 
-static json_t *place_json(const struct write_rule *rule, struct bytes repository, struct bytes tag)
+json_t *scan_news_place(const struct write_rule *rule, struct bytes repository, struct bytes tag)
 {
     return json_pack("{s:o, s:o, s:o, s:o}", "pipeline", json_of_text(rule->pipeline), "stage",
                      json_of_text(rule->stage), "repository", json_of_text(repository), "tag",
@@ -102,7 +83,7 @@ static json_t *place_json(const struct write_rule *rule, struct bytes repository
 
 /* The repositories of stages in which the image has a tag; the caller's. If the search for an index
  * had to give up, the repository is told as well, without a tag. */
-static json_t *find_places(struct news *news)
+static json_t *find_places(struct scan_news *news)
 {
     struct catalog_txn *txn = news->context->txn;
     json_t *places = json_array();
@@ -116,10 +97,10 @@ static json_t *find_places(struct news *news)
         if (rule.pipeline.size == 0) {
             continue;
         }
-        tag = find_tag(news, repository);
-        if (tag.size > 0 ||
-            (news->looks >= LOOKS_MAX && catalog_is_referred(txn, repository, &news->digest))) {
-            json_array_append_new(places, place_json(&rule, repository, tag));
+        tag = scan_news_tag(news, repository);
+        if (tag.size > 0 || (news->looks >= SCAN_LOOKS_MAX &&
+                             catalog_is_referred(txn, repository, &news->digest))) {
+            json_array_append_new(places, scan_news_place(&rule, repository, tag));
         }
     }
     return places;
@@ -168,8 +149,41 @@ static json_t *sum_up(const json_t *changes, size_t from)
     return more;
 }
 
+/* Append a string as one of struct scan_texts. Other values are skipped. */
+static void append_text(struct buffer *texts, const json_t *value)
+{
+    if (json_string_length(value) > 0) {
+        buffer_append(texts, bytes_of(json_string_value(value), json_string_length(value) + 1));
+    }
+}
+
+static void mark_exception(struct catalog_txn *txn, const json_t *set, json_t *change)
+{
+    const char *name = json_member_string(change, "package"), *first;
+    const char *version = json_member_string(change, "version");
+    const char *purl = json_member_string(change, "purl");
+    const json_t *aliases = json_object_get(change, "aliases");
+    struct scan_package package = {.name = name != NULL ? name : "",
+                                   .version = version != NULL ? version : "",
+                                   .purls = {purl, purl != NULL ? purl + strlen(purl) + 1 : NULL}};
+    struct buffer ids;
+
+    buffer_init(&ids, SCAN_CHANGES_MAX);
+    append_text(&ids, json_object_get(change, "vulnerability"));
+    for (size_t i = 0; i < json_array_size(aliases); i++) {
+        append_text(&ids, json_array_get(aliases, i));
+    }
+    first = (const char *)ids.data;
+    if (ids.size > 0) {
+        scan_exceptions_mark(
+            txn, set, &(struct scan_finding){.ids = {first, first + ids.size}, .package = &package},
+            change);
+    }
+    buffer_release(&ids);
+}
+
 /* Takes ownership of more, which may be NULL. */
-static void write_record(const struct news *news, json_t *place, json_t *change, json_t *more)
+static void write_record(const struct scan_news *news, json_t *place, json_t *change, json_t *more)
 {
     json_t *details = json_copy(change);
 
@@ -186,7 +200,11 @@ static void write_record(const struct news *news, json_t *place, json_t *change,
         json_t *exceptions = scan_exceptions_for(
             news->context->txn, json_member_bytes(place, "repository"), news->context->now_ms);
 
-        scan_exceptions_mark(news->context->txn, exceptions, NULL, details);
+        if (catalog_level(news->context->txn) >= LEVEL_12) {
+            mark_exception(news->context->txn, exceptions, details);
+        } else {
+            former_news_mark(news->context->txn, exceptions, details);
+        }
         json_decref(exceptions);
     }
     audit_append(news->context, "vulnerability.found", json_member_bytes(place, "pipeline"),
@@ -195,8 +213,8 @@ static void write_record(const struct news *news, json_t *place, json_t *change,
 
 /* The changes that the repository has yet to hear of, which are marked now; the caller's. The first
  * of them has a name. *n_named: the number of those that have. */
-static json_t *take_fresh(const struct news *news, struct bytes repository, const json_t *changes,
-                          size_t *n_named)
+static json_t *take_fresh(const struct scan_news *news, struct bytes repository,
+                          const json_t *changes, size_t *n_named)
 {
     json_t *fresh = json_array(), *change;
     struct scan_marks marks;
@@ -229,7 +247,7 @@ static json_t *take_fresh(const struct news *news, struct bytes repository, cons
 }
 
 /* The worst changes get a record each, and the last record sums up the rest. */
-static void tell_repository(const struct news *news, json_t *place, const json_t *changes)
+static void tell_repository(const struct scan_news *news, json_t *place, const json_t *changes)
 {
     size_t n;
     json_t *fresh = take_fresh(news, json_member_bytes(place, "repository"), changes, &n);
@@ -245,7 +263,7 @@ static void tell_repository(const struct news *news, json_t *place, const json_t
 }
 
 /* One record for GROUP_MAX places from an index on. */
-static void tell_group(const struct news *news, const json_t *places, size_t from,
+static void tell_group(const struct scan_news *news, const json_t *places, size_t from,
                        const json_t *changes)
 {
     json_t *first = json_array_get(places, from), *others = json_array();
@@ -278,7 +296,7 @@ static bool has_news(const json_t *changes)
 void scan_news_announce(const struct command_context *context, const struct digest *digest,
                         struct bytes scanner, const json_t *changes)
 {
-    struct news news = {.context = context, .digest = *digest, .scanner = scanner};
+    struct scan_news news = {.context = context, .digest = *digest, .scanner = scanner};
     /* The places are collected first: what is borrowed from the transaction ends with a write. */
     json_t *places = has_news(changes) ? find_places(&news) : NULL;
 
@@ -289,153 +307,4 @@ void scan_news_announce(const struct command_context *context, const struct dige
         tell_group(&news, places, i, changes);
     }
     json_decref(places);
-}
-
-/* --- below LEVEL_8: only new vulnerabilities, once for each stage ---------------------- */
-
-static void note_old(void *data, const struct scan_entry *entry)
-{
-    struct news *news = data;
-
-    json_object_set_new_nocheck(news->known, entry->id, json_null());
-    json_object_set_new_nocheck(news->known, scan_common_name(news->before, entry->id),
-                                json_null());
-}
-
-static void note_new(void *data, const struct scan_entry *entry)
-{
-    struct news *news = data;
-    const char *name = scan_common_name(news->now, entry->id);
-    json_t *details;
-
-    if (json_object_get(news->known, name) != NULL ||
-        json_object_get(news->known, entry->id) != NULL ||
-        scan_is_only_counted(news->before, entry->severity)) {
-        return;
-    }
-    details = scan_entry_json(entry); /* NULL: a text was cut within a character. */
-    if (details != NULL) {
-        json_object_set_new(details, "vulnerability", json_string(name));
-        json_object_set_new(news->known, name, details);
-        json_array_append_new(news->fresh, json_string(name));
-    }
-}
-
-/* Append {"pipeline", "stage", "repository", "tag"} if the stage has yet to hear of something. */
-static void add_place(struct news *news, struct bytes repository, json_t *places)
-{
-    struct write_rule rule;
-    struct bytes tag;
-    size_t i = 0;
-
-    catalog_write_rule(news->context->txn, repository, &rule);
-    if (rule.pipeline.size == 0) {
-        return;
-    }
-    while (i < json_array_size(news->fresh) &&
-           scan_stage_is_marked(news->context, &rule, json_bytes(json_array_get(news->fresh, i)))) {
-        i++;
-    }
-    tag = i < json_array_size(news->fresh) ? find_tag(news, repository) : BYTES_NONE;
-    if (tag.size > 0) {
-        json_array_append_new(places, place_json(&rule, repository, tag));
-    }
-}
-
-static void announce_in(const struct news *news, json_t *place)
-{
-    struct write_rule rule = {.pipeline = json_member_bytes(place, "pipeline"),
-                              .stage = json_member_bytes(place, "stage")};
-    const json_t *name;
-    size_t i;
-
-    json_array_foreach(news->fresh, i, name)
-    {
-        json_t *details;
-
-        if (scan_stage_is_marked(news->context, &rule, json_bytes(name))) {
-            continue;
-        }
-        scan_stage_mark(news->context, &rule, json_bytes(name));
-        details = json_copy(json_object_get(news->known, json_string_value(name)));
-        json_object_update(details, place);
-        json_object_del(details, "pipeline");
-        json_object_set_new(details, "digest", json_of_digest(&news->digest));
-        json_object_set_new(details, "scanner", json_of_text(news->scanner));
-        audit_append(news->context, "vulnerability.found", rule.pipeline, BYTES_NONE, details);
-    }
-}
-
-/* The places are collected first: what is borrowed from the transaction ends with a write. */
-static void announce(struct news *news)
-{
-    json_t *places = json_array(), *place;
-    struct bytes repository;
-    size_t i;
-
-    CONTENT_USER_FOR_EACH (repository, news->context->txn, &news->digest) {
-        if (news->looks++ >= LOOKS_MAX) {
-            break;
-        }
-        add_place(news, repository, places);
-    }
-    json_array_foreach(places, i, place)
-    {
-        announce_in(news, place);
-    }
-    json_decref(places);
-}
-
-static void announce_to_stages(struct news *news)
-{
-    news->known = json_object();
-    news->fresh = json_array();
-    scan_each(news->before, note_old, news);
-    scan_each(news->now, note_new, news);
-    if (json_array_size(news->fresh) > 0) {
-        announce(news);
-    }
-    json_decref(news->known);
-    json_decref(news->fresh);
-}
-
-/* --- scan.record ------------------------------------------------------------------------------ */
-
-/* NULL: there is no result, or it is about nothing. The caller's. */
-static json_t *read_details(const struct news *news)
-{
-    struct scan_record row;
-    json_t *details = NULL;
-
-    if (catalog_scan(news->context->txn, &news->digest, news->scanner, &row) == OK &&
-        row.has_result && json_parse(row.result.details, SCAN_DETAILS_MAX, &details, NULL) == OK &&
-        json_object_get(details, "nothing") != NULL) {
-        json_decref(details);
-        return NULL;
-    }
-    return details;
-}
-
-void apply_scan_record_with_news(const struct command_context *context, struct unpacker *body,
-                                 struct outcome *outcome)
-{
-    struct news news = {.context = context};
-
-    if (scan_record_is_result(*body, &news.digest, &news.scanner)) {
-        news.before = read_details(&news);
-    }
-    apply_scan_record(context, body, outcome);
-    if (news.before != NULL && outcome->error == OK) {
-        news.now = read_details(&news);
-        if (!replays_below(context->txn, LEVEL_8)) {
-            json_t *changes = scan_changes(news.before, news.now);
-
-            scan_news_announce(context, &news.digest, news.scanner, changes);
-            json_decref(changes);
-        } else {
-            announce_to_stages(&news);
-        }
-    }
-    json_decref(news.before);
-    json_decref(news.now);
 }

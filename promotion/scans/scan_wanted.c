@@ -81,7 +81,7 @@ static void search_promotion(struct search *search, const struct promotion *prom
     search->input.promotion = promotion;
     search->input.stage = stage = pipeline_stage(search->pipeline, promotion->to);
     for (size_t i = 0; stage != NULL && i < stage->n_gates; i++) {
-        if (gate_applies(stage, &stage->gates[i], promotion)) {
+        if (gate_applies(search->input.txn, stage, &stage->gates[i], promotion)) {
             search->gate = stage->gates[i].id;
             search_gate(search, &stage->gates[i]);
         }

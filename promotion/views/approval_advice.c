@@ -7,8 +7,9 @@
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/wording/migrations/remedy.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/access/users.h"
 
 #include <string.h>
@@ -95,10 +96,25 @@ static void write_how_to_add(const struct gate_input *input, const json_t *users
     }
 }
 
+/* The first name in the rule whose account has replaced a deleted one, or empty. */
+static struct bytes find_successor(struct catalog_txn *txn, const struct people_rule *rule)
+{
+    for (size_t i = 0; i < json_array_size(rule->users); i++) {
+        struct bytes name = json_bytes(json_array_get(rule->users, i));
+
+        if (place_is_vacant(txn, rule->pipeline, name) &&
+            catalog_user(txn, name, &(struct user_record){}) == OK) {
+            return name;
+        }
+    }
+    return BYTES_NONE;
+}
+
 static void write_shortage(const struct gate_input *input, const struct approvers *approvers,
                            struct buffer *out)
 {
     bool has_some = json_array_size(approvers->names) > 0 || approvers->has_others;
+    struct bytes successor = find_successor(input->txn, approvers->short_rule);
 
     buffer_print(out, "%s can approve this promotion. ", has_some ? "too few people" : "nobody");
     write_other_parts(input->gate, out);
@@ -106,12 +122,19 @@ static void write_shortage(const struct gate_input *input, const struct approver
         buffer_append_string(out,
                              "A user cannot approve an image that they or their robot pushed. ");
     }
-    if (approvers->needs_requester) {
+    if (approvers->needed_requester.size > 0) {
         buffer_print(
             out, "If you cancel it and another user requests it, " BYTES_FMT " can approve it. ",
-            BYTES_ARG(catalog_person(input->txn, input->promotion->requester)));
+            BYTES_ARG(approvers->needed_requester));
     }
-    write_how_to_add(input, approvers->short_rule->users, out);
+    if (successor.size > 0) {
+        buffer_print(out,
+                     "The pipeline lists a deleted account named " BYTES_FMT ". If the new account "
+                     "replaces it, ask an administrator to run: caisson user reinstate " BYTES_FMT,
+                     BYTES_ARG(successor), BYTES_ARG(successor));
+    } else {
+        write_how_to_add(input, approvers->short_rule->users, out);
+    }
 }
 
 void approval_advice_add(const struct gate_input *input, bool shows_members, json_t *gate)

@@ -4,8 +4,8 @@
 #include <jansson.h>
 
 /* Tells users who can approve a promotion, or that nobody can and what to do about it. A gate's
- * "fix" is stored, cannot be reworded, and only repeats the pipeline's rule. This advice
- * considers today's accounts, so it must never be stored. */
+ * "fix" only repeats the pipeline's rule. This advice considers today's accounts, so it must never
+ * be stored. */
 
 struct gate_input;
 

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/record/notes.h"
 #include "promotion/releases/change.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/releases.h"
@@ -171,8 +172,7 @@ static void write_beside(const struct effect *effect, struct buffer *out)
     if (fate_of(effect, leader) == FATE_BESIDE) {
         bool has_led = old_leader != NULL && digest_equal(&old_leader->digest, &leader->digest);
 
-        buffer_print(out, "; %s %s the leading release",
-                     json_member_string(json_array_get(beside, 0), "name"),
+        buffer_print(out, "; %s %s the head", json_member_string(json_array_get(beside, 0), "name"),
                      has_led ? "remains" : "becomes");
         from = 1;
     }
@@ -225,6 +225,41 @@ static bool has_item_that_stays_out(const struct effect *effect)
     return false;
 }
 
+/* Such a release has passed the gates, but it has not been deployed from that channel. */
+static void write_never_led(const struct effect *effect, struct buffer *out)
+{
+    for (size_t i = 0; i < effect->promotion->n_items; i++) {
+        const struct promotion_item *item = &effect->promotion->items[i];
+        const struct release *release = release_list_find(&effect->after, &item->root);
+
+        if (release != NULL && bytes_equal(item->target, effect->repository) &&
+            words_have(item->notes, NOTE_NEVER_LED, BYTES_NONE)) {
+            json_t *named = release_json(effect, release);
+
+            buffer_print(out,
+                         "; %s was never the head of this channel, so it may not have run here",
+                         json_member_string(named, "name"));
+            json_decref(named);
+        }
+    }
+}
+
+/* No image leaves the stage for it, so the plan would not show it otherwise. */
+static void write_withdrawn_names(const struct effect *effect, struct buffer *out)
+{
+    for (size_t i = effect->promotion->n_items; i < promotion_size(effect->promotion); i++) {
+        const struct promotion_item *item = &effect->promotion->items[i];
+
+        WORD_FOR_EACH (note, item->notes) {
+            if (note.data[0] == NOTE_NAME && item->keeps_release &&
+                bytes_equal(item->target, effect->repository)) {
+                buffer_print(out, "; " BYTES_FMT " is withdrawn, but another release has its image",
+                             BYTES_ARG(word_unmarked(note)));
+            }
+        }
+    }
+}
+
 /* leader: its JSON, or NULL. */
 static json_t *summary_json(const struct effect *effect, const json_t *leader)
 {
@@ -237,14 +272,16 @@ static json_t *summary_json(const struct effect *effect, const json_t *leader)
     } else if (leader == NULL) {
         buffer_append_string(&text, "no release remains current");
     } else if (promotion_is(effect->promotion, KIND_ROLLBACK)) {
-        buffer_print(&text, "%s leads afterwards", json_member_string(leader, "name"));
+        buffer_print(&text, "%s is the head afterwards", json_member_string(leader, "name"));
     } else {
-        buffer_print(&text, "%s, and %s still leads",
+        buffer_print(&text, "%s, and %s remains the head",
                      has_item_that_stays_out(effect)
                          ? "the image does not become current because a later request replaced it"
                          : "the current releases do not change",
                      json_member_string(leader, "name"));
     }
+    write_never_led(effect, &text);
+    write_withdrawn_names(effect, &text);
     summary = json_of_text(buffer_view(&text));
     buffer_release(&text);
     return summary;

@@ -73,7 +73,8 @@ static json_t *current_json(const struct releases *releases, const struct releas
         promotion = change.promotion;
     }
     if (release == leader) {
-        return state_json(RELEASE_CURRENT, "leads", json_string("current and leading"), promotion);
+        return state_json(RELEASE_CURRENT, "leads", json_string("current, and the head"),
+                          promotion);
     }
     if (release->has_successor && channel != NULL) {
         return state_json(RELEASE_CURRENT, "channel",

@@ -7,10 +7,13 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/scan_settings.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/pipelines/signer_faults.h"
 #include "promotion/policy/account_search.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
+#include "promotion/policy/policy_change.h"
 #include "promotion/record/promotion.h"
+#include "promotion/views/people_findings.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,6 +57,7 @@ static json_t *find_within(struct catalog_txn *txn, size_t looks_max)
 
     POLICY_FOR_EACH (policy, txn) {
         struct pipeline *pipeline;
+        struct people_rule voters;
         struct reason why;
 
         if (policy_load(txn, policy.name, &pipeline, &why) != OK) {
@@ -62,8 +66,9 @@ static json_t *find_within(struct catalog_txn *txn, size_t looks_max)
         for (size_t i = 0; i < pipeline->n_stages; i++) {
             find_in_stage(&accounts, pipeline, &pipeline->stages[i], list);
         }
-        if (pipeline->changes.min > 0 &&
-            account_search_lacks(&accounts, &pipeline->changes, NULL, &why)) {
+        voters = pipeline->changes;
+        voters.min = policy_change_quorum(txn, pipeline);
+        if (voters.min > 0 && account_search_lacks(&accounts, &voters, NULL, &why)) {
             add(list, pipeline, json_string("the vote on changes"), &why);
         }
         pipeline_release(pipeline);
@@ -148,6 +153,8 @@ json_t *shortfalls_find_outdated(struct catalog_txn *txn, uint64_t now_ms)
 
         if (policy_load(txn, policy.name, &pipeline, NULL) == OK) {
             scan_settings_list_outdated(txn, pipeline, now_ms, list);
+            signer_faults_list(pipeline->name, pipeline->document, now_ms, list);
+            people_findings_add(txn, pipeline, list);
             pipeline_release(pipeline);
         }
     }

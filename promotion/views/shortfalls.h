@@ -15,7 +15,8 @@ struct catalog_txn;
 json_t *shortfalls_find(struct catalog_txn *txn);
 /* The same, with a "remedy", for gates whose settings rely on something that passes only below
  * LEVEL_8. They are also listed below that level, so that people can prepare. Also has
- * the gates at which one of the newest open promotions fails for an incomplete scan result. */
+ * the gates at which one of the newest open promotions fails for an incomplete scan result, and
+ * those of promotion/pipelines/signer_faults.h and promotion/views/people_findings.h. */
 json_t *shortfalls_find_outdated(struct catalog_txn *txn, uint64_t now_ms);
 /* The names of the pipelines that refuse the scanner's results if a worker of an earlier version
  * made them. The caller owns the list. */

@@ -1,4 +1,5 @@
 #include "promotion/views/view.h"
+#include "promotion/record/notes.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -16,8 +17,12 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/approval_advice.h"
+#include "promotion/views/evidence_advice.h"
 #include "promotion/views/gate_urls.h"
 #include "promotion/views/topic.h"
+#include "promotion/wording/migrations/remedy.h"
+#include "promotion/wording/sentence.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
 
@@ -150,7 +155,8 @@ static json_t *view_evidence(const struct gate_outcome *gate)
     return list;
 }
 
-json_t *view_gates(const struct evaluation *evaluation)
+/* write: turns a written message into the value of "detail" or "fix". */
+static json_t *list_gates(const struct evaluation *evaluation, json_t *(*write)(struct bytes))
 {
     json_t *gates = json_array();
     size_t i;
@@ -159,13 +165,13 @@ json_t *view_gates(const struct evaluation *evaluation)
         const struct gate_outcome *gate = &evaluation->gates[i];
         json_t *value = json_pack("{s:s, s:s, s:s, s:o}", "id", gate->id, "type", gate->type,
                                   "result", gate_result_name(gate->result), "detail",
-                                  json_of_text(bytes_of_string(gate->text)));
+                                  write(bytes_of_string(gate->text)));
 
         if (gate->result != GATE_PASS) {
             json_object_set_new(value, "code", json_string(gate->code));
         }
         if (gate->result != GATE_PASS && gate->result != GATE_OVERRIDDEN) {
-            json_object_set_new(value, "fix", json_of_text(bytes_of_string(gate->next)));
+            json_object_set_new(value, "fix", write(bytes_of_string(gate->next)));
         }
         if (gate->result == GATE_FAIL && gate->is_by_scanner) {
             json_object_set_new(value, "by_scanner", json_true());
@@ -181,26 +187,40 @@ json_t *view_gates(const struct evaluation *evaluation)
     return gates;
 }
 
-static void add_steps(json_t *view, json_t *steps)
+json_t *view_gates(const struct evaluation *evaluation)
 {
-    if (json_array_size(steps) > 1) {
+    return list_gates(evaluation, sentence_json);
+}
+
+json_t *view_gates_to_store(const struct evaluation *evaluation)
+{
+    return list_gates(evaluation, message_to_json);
+}
+
+static void add_steps(json_t *view, json_t *steps, size_t least)
+{
+    if (json_array_size(steps) >= least) {
         json_object_set(view, "fixes", steps);
     }
     json_decref(steps);
 }
 
-/* The gate of an outcome; NULL for one of the checks that every promotion has. */
-static const struct gate *gate_of(const struct stage *stage, const struct gate_outcome *outcome)
+/* NULL for one of the checks that every promotion has. */
+static const struct gate *gate_named(const struct stage *stage, struct bytes id, struct bytes type)
 {
     for (size_t i = 0; stage != NULL && i < stage->n_gates; i++) {
         const struct gate *gate = &stage->gates[i];
 
-        if (strcmp(gate->id, outcome->id) == 0 &&
-            strcmp(gate_type_name(gate), outcome->type) == 0) {
+        if (bytes_equal_string(id, gate->id) && bytes_equal_string(type, gate_type_name(gate))) {
             return gate;
         }
     }
     return NULL;
+}
+
+static const struct gate *gate_of(const struct stage *stage, const struct gate_outcome *outcome)
+{
+    return gate_named(stage, bytes_of_string(outcome->id), bytes_of_string(outcome->type));
 }
 
 /* The summary quotes one of the outcomes for which this is true. */
@@ -224,8 +244,8 @@ void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
     }
 }
 
-void view_add_approvers(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-                        const struct evaluation *evaluation, bool shows_members, json_t *gates)
+void view_add_advice(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                     const struct evaluation *evaluation, bool shows_members, json_t *gates)
 {
     struct gate_input input = {txn, NULL, NULL, promotion, now_ms};
     struct pipeline *pipeline = NULL;
@@ -233,17 +253,20 @@ void view_add_approvers(struct catalog_txn *txn, const struct promotion *promoti
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         const struct gate_outcome *outcome = &evaluation->gates[i];
         json_t *view = json_array_get(gates, i);
+        bool needs_people = strcmp(outcome->code, "APPROVALS_MISSING") == 0;
 
         if (json_object_get(view, "fix") == NULL ||
-            strcmp(outcome->code, "APPROVALS_MISSING") != 0) {
+            (!needs_people && !evaluation->lacks_evidence)) {
             continue;
         }
         if (pipeline == NULL && policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
             input.stage = pipeline_stage(pipeline, promotion->to);
         }
         input.gate = gate_of(input.stage, outcome);
-        if (input.gate != NULL) {
+        if (input.gate != NULL && needs_people) {
             approval_advice_add(&input, shows_members, view);
+        } else if (input.gate != NULL && gate_is_about_evidence(input.gate)) {
+            evidence_advice_add(txn, pipeline, promotion, outcome, view);
         }
     }
     pipeline_release(pipeline);
@@ -265,8 +288,9 @@ json_t *view_gates_in_full(struct catalog_txn *txn, const struct promotion *prom
     {
         const struct gate *gate = gate_of(stage, &evaluation->gates[i]);
 
-        if (gate != NULL && json_object_get(view, "fix") != NULL) {
-            add_steps(view, gate_steps(txn, stage, gate, promotion, now_ms));
+        if (gate != NULL && !evaluation->gates[i].is_only_failure &&
+            json_object_get(view, "fix") != NULL) {
+            add_steps(view, gate_steps(txn, stage, gate, promotion, now_ms), 2);
         }
     }
     view_add_briefs(txn, stage, promotion, now_ms, evaluation, gates);
@@ -274,26 +298,38 @@ json_t *view_gates_in_full(struct catalog_txn *txn, const struct promotion *prom
     return gates;
 }
 
-void view_replace_steps(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
-                        json_t *view)
+/* The promotion is only a part of the one that the view is about. */
+static void replace_texts(const struct gate_input *input, json_t *view)
 {
-    struct pipeline *pipeline = NULL;
-    const struct stage *stage = NULL;
-    json_t *steps = NULL;
+    struct gate_outcome outcome;
 
-    if (promotion->n_items > 0 && policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
-        stage = pipeline_stage(pipeline, promotion->to);
+    gate_answer(input, &outcome);
+    if (outcome.result != GATE_PASS) {
+        json_object_set_new(view, "detail", sentence_json(bytes_of_string(outcome.text)));
+        json_object_set_new(view, "fix", sentence_json(bytes_of_string(outcome.next)));
     }
-    for (size_t i = 0; stage != NULL && i < stage->n_gates && steps == NULL; i++) {
-        if (bytes_equal_string(json_member_bytes(view, "id"), stage->gates[i].id)) {
-            steps = gate_steps(txn, stage, &stage->gates[i], promotion, now_ms);
-        }
+}
+
+void view_narrow_gate(struct catalog_txn *txn, const struct promotion *part, uint64_t now_ms,
+                      bool has_hidden_texts, json_t *view)
+{
+    const bool has_steps = json_object_del(view, "fixes") == 0;
+    struct gate_input input = {txn, NULL, NULL, part, now_ms};
+    struct pipeline *pipeline = NULL;
+
+    has_hidden_texts &= part->state == PROMOTION_OPEN && json_object_get(view, "fix") != NULL;
+    if ((has_steps || has_hidden_texts) && part->n_items > 0 &&
+        policy_load(txn, part->pipeline, &pipeline, NULL) == OK) {
+        input.stage = pipeline_stage(pipeline, part->to);
     }
-    json_object_del(view, "fixes");
-    if (json_array_size(steps) > 0) {
-        json_object_set(view, "fixes", steps);
+    input.gate =
+        gate_named(input.stage, json_member_bytes(view, "id"), json_member_bytes(view, "type"));
+    if (input.gate != NULL && has_hidden_texts && input.gate->kind->judges_each_image) {
+        replace_texts(&input, view);
     }
-    json_decref(steps);
+    if (input.gate != NULL && has_steps) {
+        add_steps(view, gate_steps(txn, input.stage, input.gate, part, now_ms), 1);
+    }
     pipeline_release(pipeline);
 }
 
@@ -310,7 +346,25 @@ static json_t *view_kept_gates(const struct promotion *promotion)
 {
     json_t *gates = json_loadb((const char *)promotion->gates.data, promotion->gates.size, 0, NULL);
 
+    for (size_t i = 0; i < json_array_size(gates); i++) {
+        sentence_restore_gate(json_array_get(gates, i));
+    }
     return gates != NULL ? gates : json_array();
+}
+
+void view_reword_former_gates(struct catalog_txn *txn, const struct promotion *promotion,
+                              json_t *document)
+{
+    const json_t *gates = json_object_get(document, "gates");
+
+    if (promotion->state != PROMOTION_COMMITTED ||
+        (catalog_level(txn) >= LEVEL_12 &&
+         promotion->committed_ms >= catalog_level_since(txn, LEVEL_12))) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(gates); i++) {
+        remedy_reword_gate(json_array_get(gates, i));
+    }
 }
 
 const char *view_evaluation_result(const struct evaluation *evaluation)
@@ -355,6 +409,22 @@ bool view_state_is_known(struct bytes state)
     return false;
 }
 
+json_t *view_stored_text(const struct promotion *promotion)
+{
+    bool is_by_user = promotion->state == PROMOTION_REJECTED ||
+                      bytes_equal_string(promotion->code, "CANCELLED");
+
+    return !is_by_user && message_is_written(promotion->text) ? sentence_json(promotion->text)
+                                                              : json_of_text(promotion->text);
+}
+
+/* Takes the string. */
+static void append_json(struct buffer *out, json_t *string)
+{
+    buffer_append(out, json_bytes(string));
+    json_decref(string);
+}
+
 static void write_summary(const struct promotion *promotion, const struct evaluation *evaluation,
                           struct buffer *out)
 {
@@ -366,19 +436,17 @@ static void write_summary(const struct promotion *promotion, const struct evalua
     if (promotion->state != PROMOTION_OPEN || evaluation == NULL) {
         buffer_print(out, "%s%s", promotion_state_name(promotion->state),
                      promotion->text.size > 0 ? ": " : "");
-        buffer_append(out, promotion->text);
+        append_json(out, view_stored_text(promotion));
         return;
     }
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         const struct gate_outcome *gate = &evaluation->gates[i];
 
         if (is_deciding(evaluation, gate)) {
-            json_t *text =
-                json_of_text(bytes_of_string(gate->text)); /* Ends with a whole character. */
-
-            buffer_print(out, "gate %s: %s; %s", gate->id,
-                         json_is_string(text) ? json_string_value(text) : "", gate->next);
-            json_decref(text);
+            buffer_print(out, "gate %s: ", gate->id);
+            append_json(out, sentence_json(bytes_of_string(gate->text)));
+            buffer_append_string(out, "; ");
+            append_json(out, sentence_json(bytes_of_string(gate->next)));
             return;
         }
     }
@@ -392,11 +460,22 @@ json_t *view_summary(const struct promotion *promotion, const struct evaluation 
     struct buffer text;
     json_t *summary;
 
-    buffer_init(&text, 2 * GATE_TEXT_SIZE + GATE_NEXT_SIZE);
+    buffer_init(&text, 3 * SENTENCE_SIZE);
     write_summary(promotion, evaluation, &text);
     summary = json_of_text(buffer_view(&text));
     buffer_release(&text);
     return summary;
+}
+
+/* Its items are only the next heads, which its plan has added. */
+static bool is_withdrawal_with_heads(const struct promotion *promotion)
+{
+    bool is_so = promotion->n_items > 0 && promotion->rollback.hold == ROLLBACK_HOLDS_NONE;
+
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        is_so &= words_have(promotion->items[i].notes, NOTE_ADDED, BYTES_NONE);
+    }
+    return is_so;
 }
 
 json_t *view_promotion(struct catalog_txn *txn, const struct promotion *promotion,
@@ -428,6 +507,9 @@ json_t *view_promotion(struct catalog_txn *txn, const struct promotion *promotio
     json_object_set_new(value, "candidate", json_of_digest(&promotion->candidate));
     json_object_set_new(value, "answers", view_answers(promotion));
     view_add_leaving(promotion, value);
+    if (is_withdrawal_with_heads(promotion)) {
+        json_object_set_new(value, "is_withdrawal", json_true());
+    }
     if (promotion->rollback.revision != 0) {
         json_object_set_new(value, "restores_revision",
                             json_integer((json_int_t)promotion->rollback.revision));

@@ -75,6 +75,7 @@ constexpr int ACTOR_MAX = 128;
     X(COMMAND_ROBOT_DELETE, 16, "robot.delete")                                                    \
     X(COMMAND_USER_IMPORT, 17, "user.import")                                                      \
     X(COMMAND_USER_REHASH, 18, "user.rehash")                                                      \
+    X(COMMAND_USER_REINSTATE, 189, "user.reinstate")                                               \
     X(COMMAND_BLOB_COMMIT, 20, "blob.commit")                                                      \
     X(COMMAND_BLOB_MOUNT, 21, "blob.mount")                                                        \
     X(COMMAND_BLOB_UNLINK, 22, "blob.unlink")                                                      \
@@ -104,6 +105,7 @@ constexpr int ACTOR_MAX = 128;
     X(COMMAND_REMOTE_USED, 48, "remote.used")                                                      \
     X(COMMAND_REMOTE_MANIFEST, 33, "remote.manifest")                                              \
     X(COMMAND_REMOTE_TAG, 34, "remote.tag")                                                        \
+    X(COMMAND_REMOTE_LISTED, 229, "remote.listed")                                                 \
     X(COMMAND_REMOTE_PUBLIC, 188, "remote.public")                                                 \
     X(COMMAND_VIRTUAL_PUT, 93, "virtual.put")                                                      \
     X(COMMAND_VIRTUAL_DELETE, 94, "virtual.delete")                                                \
@@ -188,6 +190,7 @@ constexpr int ACTOR_MAX = 128;
     X(COMMAND_PROMOTION_CREATE_LINKED, 115, "promotion.create-linked")                             \
     X(COMMAND_PROMOTION_DECIDE_LINKED, 116, "promotion.decide-linked")                             \
     X(COMMAND_PROMOTION_CREATE_ROLLBACK, 117, "promotion.create-rollback")                         \
+    X(COMMAND_PROMOTION_SYNC_EVIDENCE, 129, "promotion.sync-evidence")                             \
     X(COMMAND_STATUS_PUT, 120, "status.put")                                                       \
     X(COMMAND_HOLD_PUT, 121, "hold.put")                                                           \
     X(COMMAND_HOLD_LIFT, 122, "hold.lift")                                                         \
@@ -203,6 +206,7 @@ constexpr int ACTOR_MAX = 128;
     X(COMMAND_KNOWN_KEY_PUT, 142, "known-key.put")                                                 \
     X(COMMAND_DRILL_RESULT, 141, "drill.result")                                                   \
     X(COMMAND_EVIDENCE_RECORD, 150, "evidence.record")                                             \
+    X(COMMAND_EXCERPT_RECORD, 151, "excerpt.record")                                               \
     X(COMMAND_PROMOTION_AUTOMATIC, 160, "promotion.automatic")                                     \
     X(COMMAND_WEBHOOK_ANSWER, 161, "webhook.answer")                                               \
     X(COMMAND_ATTACHMENT_MERGE, 162, "attachment.merge")                                           \

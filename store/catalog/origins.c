@@ -11,28 +11,68 @@ const char *const origin_part_names[ORIGIN_PARTS + 1] = {
     [FROM_COMMIT] = "commit",         [FROM_REF] = "ref",   [ORIGIN_PARTS] = NULL,
 };
 
+bool origin_has_job(const struct image_origin *origin)
+{
+    for (size_t i = 0; i < ORIGIN_PARTS; i++) {
+        if (origin->parts[i].size > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void pack_field(struct buffer *out, struct bytes text)
+{
+    pack_string(out, text.size <= ORIGIN_TEXT_MAX ? text : BYTES_NONE);
+}
+
+void origin_write(struct buffer *out, const struct image_origin *origin)
+{
+    bool has_people = origin->starter_id.size > 0 || origin->owner.size > 0;
+
+    if (!has_people && !origin_has_job(origin)) {
+        return;
+    }
+    pack_array(out, has_people ? ORIGIN_FIELDS_MAX : ORIGIN_PARTS);
+    for (size_t i = 0; i < ORIGIN_PARTS; i++) {
+        pack_field(out, origin->parts[i]);
+    }
+    if (has_people) {
+        pack_field(out, origin->starter_id);
+        pack_field(out, origin->owner);
+    }
+}
+
 void origin_pack(struct buffer *out, const json_t *job, struct bytes rule)
 {
-    pack_array(out, ORIGIN_PARTS);
-    for (size_t i = 0; i < ORIGIN_PARTS; i++) {
-        struct bytes text = i == FROM_RULE ? rule : json_member_bytes(job, origin_part_names[i]);
+    struct image_origin origin = {.starter_id = json_member_bytes(job, "starter_id")};
 
-        pack_string(out, text.size <= ORIGIN_TEXT_MAX ? text : BYTES_LITERAL(""));
+    for (size_t i = 0; i < ORIGIN_PARTS; i++) {
+        origin.parts[i] = i == FROM_RULE ? rule : json_member_bytes(job, origin_part_names[i]);
     }
+    origin_write(out, &origin);
 }
 
 enum error origin_read(struct bytes packed, struct image_origin *out)
 {
     struct unpacker in;
+    size_t n;
 
     *out = (struct image_origin){};
     if (packed.size == 0) {
         return OK;
     }
     unpack_start(&in, packed);
-    unpack_array_of(&in, ORIGIN_PARTS);
+    n = unpack_array(&in);
+    if (n != ORIGIN_PARTS && n != ORIGIN_FIELDS_MAX) {
+        return ERROR_INVALID;
+    }
     for (size_t i = 0; i < ORIGIN_PARTS; i++) {
         out->parts[i] = unpack_string(&in, ORIGIN_TEXT_MAX);
+    }
+    if (n == ORIGIN_FIELDS_MAX) {
+        out->starter_id = unpack_string(&in, ORIGIN_TEXT_MAX);
+        out->owner = unpack_string(&in, ORIGIN_TEXT_MAX);
     }
     return unpack_end(&in);
 }
@@ -42,7 +82,7 @@ json_t *origin_json(struct bytes packed)
     struct image_origin origin;
     json_t *object;
 
-    if (packed.size == 0 || origin_read(packed, &origin) != OK) {
+    if (origin_read(packed, &origin) != OK || !origin_has_job(&origin)) {
         return json_null();
     }
     object = json_object();

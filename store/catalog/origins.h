@@ -10,7 +10,11 @@
  * Commands caused by a job contain it (command_add_origin()), and the record of a manifest has that
  * of its first push, like the pusher (store/catalog/content/manifests.h).
  *
- * Packed, it is an array of ORIGIN_PARTS texts, or empty for a push without a job. */
+ * From LEVEL_12 on, it also has facts about the people behind the action, which gates need after
+ * accounts have changed. An action without a job can have an origin with only these facts.
+ *
+ * Packed, it is an array of ORIGIN_PARTS texts, followed by the starter's id and the owner if it
+ * has one of them. It is empty if nothing is known. */
 
 enum origin_part {
     FROM_ISSUER,
@@ -25,22 +29,28 @@ enum origin_part {
 };
 
 constexpr unsigned ORIGIN_TEXT_MAX = 511;
-constexpr unsigned ORIGIN_SIZE_MAX = 1u + ORIGIN_PARTS * (3u + ORIGIN_TEXT_MAX);
+constexpr unsigned ORIGIN_FIELDS_MAX = ORIGIN_PARTS + 2;
+constexpr unsigned ORIGIN_SIZE_MAX = 1u + ORIGIN_FIELDS_MAX * (3u + ORIGIN_TEXT_MAX);
 
 /* "issuer", "rule", "person", ..; ends with NULL. */
 extern const char *const origin_part_names[ORIGIN_PARTS + 1];
 
 struct image_origin {
     struct bytes parts[ORIGIN_PARTS]; /* Empty: unknown. */
+    struct bytes starter_id; /* The issuer's id of who started the job, linked to a user or not. */
+    struct bytes owner;      /* The person who had the acting account then, if it had an owner. */
 };
 
 /* Append the origin for a job's actions. job: an object with texts under the names above, as in the
- * job's key; rule: the job's user. Skips texts that are too long, because a part of one could look
- * like another text. */
+ * job's key, and with "starter_id" from LEVEL_12 on; rule: the job's user. Skips texts that are too
+ * long, because a part of one could look like another text. */
 void origin_pack(struct buffer *out, const json_t *job, struct bytes rule);
 /* Borrowed from packed, which may be empty. ERROR_INVALID: it is not an origin. */
 enum error origin_read(struct bytes packed, struct image_origin *out);
-/* An object with the known parts, or null for an empty one. The caller owns it. */
+/* Append the packed form, or nothing if no field is known. It takes up to ORIGIN_SIZE_MAX bytes. */
+void origin_write(struct buffer *out, const struct image_origin *origin);
+bool origin_has_job(const struct image_origin *origin);
+/* An object with the known parts, or null if there is no job. The caller owns it. */
 json_t *origin_json(struct bytes packed);
 
 #endif

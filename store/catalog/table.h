@@ -139,7 +139,10 @@ struct unpacker;
     X(TABLE_DELETED_VERSIONS, "deleted-versions")                                                  \
     X(TABLE_KEPT_DENY_RULES, "kept-deny-rules")                                                    \
     X(TABLE_LEASE_HOLDERS, "lease-holders")                                                        \
-    X(TABLE_PUBLIC, "public-repositories")
+    X(TABLE_PUBLIC, "public-repositories")                                                         \
+    X(TABLE_RELEASES, "releases")                                                                  \
+    X(TABLE_UNLISTED_TAGS, "unlisted-tags")                                                        \
+    X(TABLE_EXCERPTS, "excerpts")
 
 enum table {
 #define X(id, name) id,

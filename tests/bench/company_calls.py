@@ -218,7 +218,7 @@ def settings():
         Story(Step("updateMember", {"weight": 1}), member="node-1"),
         Story(Step("putUser", {"password": "{password}", **rights}), Step("putPassword"), Step("changeSubject", {
               "grant": [grant("push", "dev/**")]}), Step("linkUser", {"id": "{n}"}), Step("unlinkUser"),
-              Step("deleteUser"), user="trial{n}", subject="trial{n}", source="github"),
+              Step("reinstateUser"), Step("deleteUser"), user="trial{n}", subject="trial{n}", source="github"),
         Story(Step("importUser"), Step("deleteUser", note="after an import"), user="trial{n}"),
         Story(Step("putGroup", lambda site, _: {"members": [f"user{i}" for i in range(site.size.users)], **rights}),
               Step("deleteGroup"), group="trial"),

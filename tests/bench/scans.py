@@ -127,14 +127,14 @@ def timed_search(cluster):
     return (time.monotonic() - start) * 1e3, found, searched
 
 
-def longest_wait(cluster, work):
-    """Milliseconds of the slowest small request while the work runs. The node has one event loop for both."""
-    waits = []
+def longest_wait(cluster, work, request=None):
+    """Milliseconds of the slowest small request while the work runs. request: a function that sends another one."""
+    waits, request = [], request or (lambda: cluster.call(1, "/v2/", auth=None))
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         running = pool.submit(work)
         while not waits or not running.done():
             start = time.monotonic()
-            cluster.call(1, "/v2/", auth=None)
+            request()
             waits.append(time.monotonic() - start)
         running.result()
     return max(waits) * 1e3

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/wording/migrations/remedy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = bytes_to_string(bytes_slice(bytes_of(data, size), 0, REMEDY_SIZE));
     char whole[REMEDY_SIZE], start[40];
 
-    (void)remedy_respell(text, whole, sizeof whole);
     (void)remedy_respell_in_error(text, whole, sizeof whole);
     (void)remedy_reword_detail(text, whole, sizeof whole);
     (void)remedy_reword_detail(text, start, sizeof start);

@@ -1,12 +1,12 @@
 /* Fuzz target: what a scan worker hands in. Input: JSON, read as an envelope, as a statement, as
- * a report with advisories, and as an attachment for people. */
+ * a report to trim, as an attachment for people, and as a stored blob. */
 
 #include "base/assert.h"
 #include "base/json.h"
-#include "promotion/evidence/advisories.h"
 #include "promotion/evidence/reading.h"
-#include "promotion/evidence/report.h"
 #include "promotion/evidence/scan_result.h"
+#include "promotion/evidence/scan_trim.h"
+#include "promotion/reports/scan_report.h"
 
 #include <stdlib.h>
 
@@ -31,18 +31,17 @@ static void read_as_attachment(struct bytes input, const struct digest *image)
     CHECK(buffer_status(&document) == OK);
     buffer_release(&document);
     buffer_release(&content);
-    json_decref(reading_of_installed(input, NULL));
 }
 
-static void read_advisories(const json_t *report)
+static void read_as_blob(struct bytes input)
 {
-    json_t *set = report_advisories(report), *packed = advisories_pack(set), *again = json_object();
+    struct scan_report *report = scan_report_open(input);
 
-    advisories_unpack(again, packed);
-    CHECK(json_equal(set, again));
-    json_decref(again);
-    json_decref(packed);
-    json_decref(set);
+    if (report != NULL) {
+        json_decref(reading_of_packages(report, NULL));
+        scan_report_close(scan_report_copy(report));
+    }
+    scan_report_close(report);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -55,17 +54,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct reason why;
 
     read_as_attachment(bytes_of(data, size), &image);
+    read_as_blob(bytes_of(data, size));
     signature_make_key(private_key, key);
     CHECK(scan_envelope_open(bytes_of(data, size), bytes_of(key, sizeof key), &statement, &why) !=
           OK);
     if (json_parse(bytes_of(data, size), SCAN_STATEMENT_MAX, &statement, NULL) != OK) {
         return 0;
     }
-    CHECK((scan_result_read(statement, &image, &result, &why) == OK) == (result.details != NULL));
+    CHECK((scan_result_read(statement, &image, &result, &why) == OK) == (result.summary != NULL));
     CHECK((scan_same_read(statement, &same, &why) == OK) == (same.images != NULL));
-    read_advisories(statement);
-    read_advisories(json_object_get(statement, "predicate"));
-    json_decref(result.details);
+    json_decref(scan_trim_trivy(statement));
+    json_decref(scan_trim_grype(statement));
+    scan_reduced_release(&result);
     free(same.images);
     json_decref(statement);
     return 0;

@@ -1,4 +1,49 @@
 #include "tests/lib/finding_fixture.h"
+#include "base/json.h"
+#include "promotion/gates/gate_signers.h"
+#include "promotion/policy/gate_documents.h"
+#include "tests/lib/outcome_words.h"
+#include "tests/lib/report_fixture.h"
+
+static void name_all_signers(const json_t *pipeline, json_t *gate)
+{
+    const char *type = json_member_string(gate, "type"), *id;
+    json_t *ids = json_array(), *signer;
+
+    for (size_t i = 0; i < 2; i++) {
+        json_object_foreach(json_object_get(pipeline, i == 0 ? "keys" : "identities"), id, signer)
+        {
+            if (json_object_get(signer, "scanner") == NULL ||
+                strcmp(type, "vulnerabilities") == 0) {
+                json_array_append_new(ids, json_string(id));
+            }
+        }
+    }
+    json_object_set_new(gate, strcmp(type, "signature") == 0 ? "keys" : "signers", ids);
+}
+
+enum error evidence_pipeline(struct catalog_fixture *fixture, const char *name,
+                             const char *document)
+{
+    enum error error = shop_pipeline(fixture, name, document);
+    json_t *pipeline;
+    char *text;
+
+    if (error == OK || strstr(fixture->result.why.text, "signers it trusts") == NULL) {
+        return error;
+    }
+    pipeline = json_loads(document, 0, NULL);
+    GATE_DOCUMENT_FOR_EACH (place, pipeline) {
+        if (gate_signers_fault(pipeline, place.gate, 0).kind == GATE_FAULT_UNNAMED) {
+            name_all_signers(pipeline, (json_t *)(uintptr_t)place.gate);
+        }
+    }
+    text = json_dumps(pipeline, JSON_COMPACT);
+    error = shop_pipeline(fixture, name, text);
+    free(text);
+    json_decref(pipeline);
+    return error;
+}
 
 enum error evidence_guard(struct catalog_fixture *fixture, const char *keys, const char *gates)
 {
@@ -9,7 +54,7 @@ enum error evidence_guard(struct catalog_fixture *fixture, const char *keys, con
              "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
              "\"from\":\"dev\",\"gates\":[%s]}]}",
              keys, gates);
-    return shop_pipeline(fixture, "shop", document);
+    return evidence_pipeline(fixture, "shop", document);
 }
 
 void guard(struct catalog_fixture *fixture, const char *gate)
@@ -35,6 +80,10 @@ struct buffer evidence_command(struct catalog_fixture *fixture, const struct dig
                                const struct digest *evidence, const struct digest *trust,
                                const struct found *found)
 {
+    const char *given = found->details != NULL ? found->details : "";
+    struct scan_blob report = {};
+    char *details = found->is_as_given ? memory_string(given)
+                                       : report_details(fixture, given, &report);
     struct evidence_fact fact = {.subject = *subject,
                                  .evidence = *evidence,
                                  .blob = *evidence,
@@ -45,7 +94,7 @@ struct buffer evidence_command(struct catalog_fixture *fixture, const struct dig
                                  .valid_until_ms = found->valid_until_ms,
                                  .trust_revision = finding_trust_number(trust),
                                  .verifier_revision = EVIDENCE_VERIFIER_REVISION,
-                                 .details = text_of(found->details)};
+                                 .details = text_of(details)};
     struct evidence_refused refused = {*evidence,
                                        {found->code != NULL ? found->code : "SIGNATURE_UNTRUSTED"}};
     struct evidence_facts facts = {.facts = &fact,
@@ -74,7 +123,13 @@ struct buffer evidence_command(struct catalog_fixture *fixture, const struct dig
     if (found->statement != NULL) {
         fact.statement = digest_of_text(found->statement);
     }
+    record.reports = &report;
+    record.n_reports = report.digest.algorithm != 0 && facts.n_facts > 0;
+    if (found->is_unreachable) {
+        report_hide(&report.digest);
+    }
     command_evidence_record(&command, &id, text_of("caisson"), &record);
+    free(details);
     return command;
 }
 
@@ -117,11 +172,13 @@ struct gate_outcome evidence_ask(struct catalog_fixture *fixture, const char *ga
     struct catalog_txn txn;
     size_t i;
 
+    reports_read(fixture, &request);
     promotion_init(&promotion, 1);
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(policy_load(&txn, request.pipeline, &pipeline, NULL), OK);
     assert_int_equal(plan_make(&txn, pipeline, &request, &promotion, NULL), OK);
     evaluate_planned(&txn, pipeline, &promotion, fixture->time_ms, &evaluation);
+    evaluation_to_words(&txn, &promotion, &evaluation);
     for (i = 0; i < evaluation.n_gates; i++) {
         if (strcmp(evaluation.gates[i].id, gate) == 0) {
             out = evaluation.gates[i];

@@ -22,11 +22,17 @@
 /* Gates that read evidence, tested with findings that need no signature: a pipeline from dev to
  * prod with the keys ci and scan, and made-up results of a verification. */
 
-#define KEYS "\"keys\":{\"ci\":{\"pem\":\"x\"},\"scan\":{\"pem\":\"y\"}}"
+#define ALL_GRANTS "\"builders\":[\"*\"],\"verifiers\":[\"*\"]"
+#define KEYS                                                                                       \
+    "\"keys\":{\"ci\":{\"pem\":\"x\"," ALL_GRANTS "},\"scan\":{\"pem\":\"y\"," ALL_GRANTS "}}"
 
 #define GATE(type, members) "{\"id\":\"g\",\"type\":\"" type "\"" members "}"
 
-/* Set the gates between dev and prod; keys: KEYS, or others. */
+/* As shop_pipeline(), but a gate that must name its signers, and does not, gets all of them. */
+enum error evidence_pipeline(struct catalog_fixture *fixture, const char *name,
+                             const char *document);
+
+/* Set the gates between dev and prod in that way; keys: KEYS, or others. */
 enum error evidence_guard(struct catalog_fixture *fixture, const char *keys, const char *gates);
 
 /* As evidence_guard() with KEYS; it must succeed. */
@@ -46,6 +52,8 @@ struct found {
     bool claims_type;      /* Without a trusted signer: the refusal has the predicate type. */
     const char *code;      /* The refusal's code; NULL: SIGNATURE_UNTRUSTED. */
     const char *refusal;   /* Its text; NULL: nobody knows the key. */
+    bool is_as_given;      /* The details do not go through report_fixture.h. */
+    bool is_unreachable;   /* No node can read its report, so there are no excerpts. */
 };
 
 /* The command that records what a verifier found in a piece of evidence. */
@@ -66,7 +74,7 @@ struct digest evidence_attach(struct catalog_fixture *fixture, const char *name,
 void attach(struct catalog_fixture *fixture, const char *name, const struct digest *image,
             const char *signer, const char *type, const char *details);
 
-/* The gate's result for dev/shop/web:1.0 now. */
+/* The gate's result for dev/shop/web:1.0 now, after reports_read(). */
 struct gate_outcome evidence_ask(struct catalog_fixture *fixture, const char *gate);
 
 #define ASSERT_GATE(fixture, result_, code_)                                                       \

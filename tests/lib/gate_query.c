@@ -7,6 +7,8 @@
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/origins.h"
+#include "tests/lib/outcome_words.h"
+#include "tests/lib/report_fixture.h"
 
 #include <stdlib.h>
 
@@ -143,7 +145,7 @@ struct digest query_push(struct catalog_fixture *fixture, struct query_manifest 
     put.tags = &tag;
     put.n_tags = tag.size > 0;
     id = fixture_id(fixture);
-    command_manifest_put(&command, &id, text_of("ci"), &put);
+    command_manifest_put(&command, &id, text_of(or_else(manifest.pusher, "ci")), &put);
     if (manifest.job != NULL) {
         add_job(&command, manifest.job);
     }
@@ -212,6 +214,7 @@ void query_open(struct catalog_fixture *fixture, struct query query, struct quer
     struct reason why = {""};
     const struct stage *stage;
 
+    reports_read(fixture, &request);
     promotion_init(&out->promotion, request.n_items);
     catalog_read(fixture->catalog, &out->txn);
     assert_int_equal(policy_load(&out->txn, request.pipeline, &out->pipeline, NULL), OK);
@@ -240,6 +243,7 @@ struct gate_outcome query_decide(struct catalog_fixture *fixture, struct query q
 
     query_open(fixture, query, &plan);
     gate_answer(&plan.input, &outcome);
+    outcome_to_words(&plan.txn, &plan.promotion, &outcome);
     query_close(&plan);
     if (outcome.text[0] == '\0' ||
         (!gate_result_passes(outcome.result) && outcome.next[0] == '\0')) {
@@ -262,6 +266,7 @@ static void request_and_commit(struct catalog_fixture *fixture,
     struct digest hash = digest_of_text("request");
     struct shop_result result;
 
+    reports_read(fixture, request);
     snprintf(name, sizeof name, "Q%06u", (unsigned)fixture->index);
     command_promotion_create(&command, &id, text_of("ci"), shop_id(name, memory), request,
                              text_of(""), &hash);

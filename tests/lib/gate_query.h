@@ -37,6 +37,7 @@ struct query_manifest {
     const char *name;
     const char *repository; /* NULL: QUERY_WEB. */
     const char *tag, *annotations, *artifact_type;
+    const char *pusher; /* NULL: "ci". */
     const char *job;    /* The claims of the job that pushes it. */
     const char *layers; /* One letter for the content of each layer. */
     /* NULL: it is an image. Otherwise, this is the media type of its config, and nothing runs it.

@@ -2,7 +2,9 @@
 
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/origins.h"
+#include "tests/lib/finding_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
+#include "tests/lib/report_fixture.h"
 
 constexpr int ROOTS_MAX = 2;
 constexpr int MANIFESTS_MAX = 3 * ROOTS_MAX;
@@ -62,6 +64,11 @@ static void read_layout(struct trial *trial, const char *layout, const struct tr
     }
 }
 
+static json_t *key_of(const char *pem)
+{
+    return json_pack("{s:s, s:[s], s:[s]}", "pem", pem, "builders", "*", "verifiers", "*");
+}
+
 static void put_pipeline(struct catalog_fixture *fixture, const json_t *stage, bool is_forward_only)
 {
     json_t *prod = json_deep_copy(stage), *pipeline;
@@ -70,12 +77,12 @@ static void put_pipeline(struct catalog_fixture *fixture, const json_t *stage, b
     json_object_update_new(prod,
                            json_pack("{s:s, s:s, s:s, s:s}", "name", "prod", "repos", "prod/shop/*",
                                      "write", "promotion-only", "from", "dev"));
-    pipeline = json_pack("{s:b, s:{s:{s:s}, s:{s:s}, s:{s:s}, s:{s:s}}, s:[{s:s, s:s, s:s}, o]}",
-                         "forwardOnly", is_forward_only, "keys", "ci", "pem", "x", "qa", "pem", "y",
-                         "guest", "pem", "z", "registry", "scanner", "trivy", "stages", "name",
-                         "dev", "repos", "dev/shop/*", "write", "open", prod);
+    pipeline = json_pack("{s:b, s:{s:o, s:o, s:o, s:{s:s}}, s:[{s:s, s:s, s:s}, o]}", "forwardOnly",
+                         is_forward_only, "keys", "ci", key_of("x"), "qa", key_of("y"), "guest",
+                         key_of("z"), "registry", "scanner", "trivy", "stages", "name", "dev",
+                         "repos", "dev/shop/*", "write", "open", prod);
     text = json_dumps(pipeline, JSON_COMPACT);
-    if (shop_pipeline(fixture, "shop", text) != OK) {
+    if (evidence_pipeline(fixture, "shop", text) != OK) {
         fail_msg("%s: %s", text, fixture->result.why.text);
     }
     free(text);
@@ -236,6 +243,7 @@ static struct shop_result request(struct trial *trial)
                                                 .n_tags = 2};
         }
     }
+    reports_read(&trial->fixture, &asked);
     command_promotion_create(&command, &id, text_of(or_else(trial->whole->requester, "ci")),
                              shop_id(TRIAL_PROMOTION, memory), &asked, text_of(""), &hash);
     return shop_result_of(&trial->fixture, &command);

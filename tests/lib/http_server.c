@@ -69,11 +69,13 @@ int http_client_open(const struct http_server *server)
     int fd = socket(AF_INET, SOCK_STREAM, 0);
 
     assert_true(fd >= 0);
-    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit), 0);
-    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit), 0);
     if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
         fail_msg("cannot connect to port %u: %s", (unsigned)server->port, strerror(errno));
     }
+    /* A call on a socket with a timeout fails with EINTR if the process is stopped and continues.
+     * connect() cannot simply be repeated, so it comes first. */
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit), 0);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit), 0);
     return fd;
 }
 
@@ -82,11 +84,26 @@ void http_client_send(int fd, struct bytes bytes)
     while (bytes.size > 0) {
         ssize_t n = send(fd, bytes.data, bytes.size, MSG_NOSIGNAL);
 
+        if (n < 0 && errno == EINTR) {
+            continue;
+        }
         if (n <= 0) {
             return;
         }
         bytes.data += n;
         bytes.size -= (size_t)n;
+    }
+}
+
+void http_client_skip(int fd, size_t size)
+{
+    uint8_t piece[4096];
+
+    while (size > 0) {
+        ssize_t n = recv(fd, piece, size < sizeof piece ? size : sizeof piece, 0);
+
+        assert_true(n > 0 || (n < 0 && errno == EINTR));
+        size -= n > 0 ? (size_t)n : 0;
     }
 }
 

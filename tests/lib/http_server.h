@@ -47,6 +47,8 @@ int http_client_open(const struct http_server *server);
 
 /* Sends until the other side accepts no more. */
 void http_client_send(int fd, struct bytes bytes);
+/* Receive exactly size bytes, and drop them. Fails the test if they do not come. */
+void http_client_skip(int fd, size_t size);
 
 /* Reads to the end of the connection, or until out ends with `until` (NULL: to the end). False: it
  * took too long. */

@@ -9,6 +9,8 @@
 #include <stdio.h>
 
 constexpr unsigned PART_RESULT = 1; /* The part of scan.record. */
+constexpr unsigned PART_STORED = 3;
+constexpr unsigned PART_MIGRATED = 4;
 
 void command_promotion_commit(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion)
@@ -33,9 +35,9 @@ void command_blob_release(struct buffer *out, const struct command_id *id, uint6
     }
 }
 
-void command_scan_result(struct buffer *out, const struct command_id *id, struct bytes actor,
-                         const struct scanner_record *scanner, const struct digest *digest,
-                         const struct kept_result *result)
+static void scan_record_begin(struct buffer *out, const struct command_id *id, struct bytes actor,
+                              const struct scanner_record *scanner, const struct digest *digest,
+                              unsigned part)
 {
     command_begin(out, COMMAND_SCAN_RECORD, id, actor);
     pack_array(out, 4);
@@ -44,6 +46,43 @@ void command_scan_result(struct buffer *out, const struct command_id *id, struct
     pack_uint(out, scanner->tool);
     pack_string(out, scanner->key);
     pack_digest(out, digest);
-    pack_uint(out, PART_RESULT);
+    pack_uint(out, part);
+}
+
+void command_scan_result(struct buffer *out, const struct command_id *id, struct bytes actor,
+                         const struct scanner_record *scanner, const struct digest *digest,
+                         const struct kept_result *result)
+{
+    scan_record_begin(out, id, actor, scanner, digest, PART_RESULT);
     kept_result_pack(out, result);
+}
+
+void command_scan_named(struct buffer *out, const struct command_id *id, struct bytes actor,
+                        const struct scanner_record *scanner, const struct digest *digest,
+                        const struct kept_result *result, const struct scan_blob *findings,
+                        const struct scan_blob *names)
+{
+    scan_record_begin(out, id, actor, scanner, digest, PART_STORED);
+    pack_array(out, 4);
+    pack_string(out, BYTES_NONE);
+    kept_result_pack(out, result);
+    scan_blob_pack(out, findings);
+    scan_blob_pack(out, names);
+}
+
+void command_scan_migrate(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          const struct scanner_record *scanner, const struct digest *digest,
+                          const struct digest *details, struct bytes summary,
+                          const struct scan_blob *findings, const struct scan_blob *names)
+{
+    scan_record_begin(out, id, actor, scanner, digest, PART_MIGRATED);
+    pack_array(out, 4);
+    pack_digest(out, details);
+    pack_string(out, summary);
+    scan_blob_pack(out, findings);
+    if (names != NULL) {
+        scan_blob_pack(out, names);
+    } else {
+        pack_nil(out);
+    }
 }

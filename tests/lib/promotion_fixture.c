@@ -1,5 +1,9 @@
 #include "tests/lib/promotion_fixture.h"
+
 #include "promotion/policy/policy.h"
+#include "promotion/wording/message.h"
+#include "promotion/wording/sentence.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/level.h"
 #include "tests/lib/old_commands.h"
 
@@ -32,6 +36,15 @@ void shop_remove_user(struct catalog_fixture *fixture, const char *name)
 
     command_user_delete(&command, &id, text_of("admin"), text_of(name));
     assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+enum error shop_reinstate(struct catalog_fixture *fixture, const char *name)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_user_reinstate(&command, &id, text_of("admin"), text_of(name));
+    return fixture_apply(fixture, &command);
 }
 
 static void shop_cluster(struct catalog_fixture *fixture)
@@ -172,7 +185,11 @@ struct shop_result shop_result_of(struct catalog_fixture *fixture, struct buffer
     out.is_repeat = result.is_repeat;
     snprintf(out.ids, sizeof out.ids, BYTES_FMT, BYTES_ARG(result.id));
     snprintf(out.code, sizeof out.code, "%.*s", BYTES_ARG(result.code));
-    snprintf(out.text, sizeof out.text, "%.*s", BYTES_ARG(result.text));
+    if (message_is_written(result.text)) {
+        sentence_write(result.text, out.text, sizeof out.text);
+    } else {
+        snprintf(out.text, sizeof out.text, "%.*s", BYTES_ARG(result.text));
+    }
     return out;
 }
 
@@ -317,16 +334,21 @@ enum error shop_attach(struct catalog_fixture *fixture, const char *repository, 
     return fixture_put(fixture, &put);
 }
 
-void shop_go_forward_only(struct catalog_fixture *fixture)
+void shop_set_forward_only(struct catalog_fixture *fixture, bool is_forward_only)
 {
     struct policy_record policy;
     struct catalog_txn txn;
-    char document[4096];
+    json_t *pipeline = NULL;
+    char document[4096] = "";
 
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(policy_find(&txn, text_of("shop"), &policy), OK);
-    snprintf(document, sizeof document, "{\"forwardOnly\":true," BYTES_FMT,
-             BYTES_ARG(bytes_slice(policy.document, 1, policy.document.size)));
+    assert_int_equal(json_parse(policy.document, sizeof document, &pipeline, NULL), OK);
+    if (is_forward_only || catalog_level(&txn) >= LEVEL_12) {
+        json_object_set_new(pipeline, "forwardOnly", json_boolean(is_forward_only));
+    }
     catalog_read_end(&txn);
+    assert_true(json_dumpb(pipeline, document, sizeof document, 0) < sizeof document);
+    json_decref(pipeline);
     assert_int_equal(shop_pipeline(fixture, "shop", document), OK);
 }

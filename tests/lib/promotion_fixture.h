@@ -48,6 +48,9 @@ void shop_user(struct catalog_fixture *fixture, const char *name, const char *gl
 /* Delete a user; it must succeed. */
 void shop_remove_user(struct catalog_fixture *fixture, const char *name);
 
+/* Give a new account the places of the deleted one with its name. */
+enum error shop_reinstate(struct catalog_fixture *fixture, const char *name);
+
 /* Announce a member, as members do when they start, so that tests can use features of a newer
  * level. */
 void shop_announce(struct catalog_fixture *fixture, uint64_t number, unsigned level);
@@ -55,8 +58,8 @@ void shop_announce(struct catalog_fixture *fixture, uint64_t number, unsigned le
 /* Create or replace a pipeline. document: JSON. */
 enum error shop_pipeline(struct catalog_fixture *fixture, const char *name, const char *document);
 
-/* Add forward_only to the pipeline "shop". */
-void shop_go_forward_only(struct catalog_fixture *fixture);
+/* Set forward_only in the pipeline "shop". Below LEVEL_12, false is the default. */
+void shop_set_forward_only(struct catalog_fixture *fixture, bool is_forward_only);
 
 /* A pipeline from dev to prod with one gate; gate: the members of its JSON object. Each of them is
  * also tried with values of other types. */

@@ -3,13 +3,15 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/pack.h"
-#include "promotion/evidence/scan_blobs.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/reports/severity.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "tests/lib/old_commands.h"
+#include "tests/lib/report_fixture.h"
 
 static struct scanner_record trivy(void)
 {
@@ -42,8 +44,10 @@ void scanner_cover(struct catalog_fixture *fixture, const char *pattern)
     scanner_put(fixture, "trivy", "key", pattern);
 }
 
-void scanner_find_as(struct catalog_fixture *fixture, const char *name, const struct digest *image,
-                     const char *details)
+/* blob NULL: the details have the findings. */
+static void store_result(struct catalog_fixture *fixture, const char *name,
+                         const struct digest *image, const char *details,
+                         const struct scan_blob *blob)
 {
     struct kept_result result = {.tool_version = text_of("1"),
                                  .database_ms = fixture->time_ms,
@@ -54,8 +58,23 @@ void scanner_find_as(struct catalog_fixture *fixture, const char *name, const st
     struct scanner_record scanner = trivy();
 
     scanner.name = text_of(name);
-    command_scan_result(&command, &id, scanner.name, &scanner, image, &result);
+    if (blob != NULL) {
+        command_scan_stored(&command, &id, scanner.name, &scanner, image, &result, blob,
+                            BYTES_NONE);
+    } else {
+        command_scan_result(&command, &id, scanner.name, &scanner, image, &result);
+    }
     assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+void scanner_find_as(struct catalog_fixture *fixture, const char *name, const struct digest *image,
+                     const char *details)
+{
+    struct scan_blob blob;
+    char *stored = report_details(fixture, details, &blob);
+
+    store_result(fixture, name, image, stored, blob.digest.algorithm != 0 ? &blob : NULL);
+    free(stored);
 }
 
 void scanner_find(struct catalog_fixture *fixture, const struct digest *image, const char *details)
@@ -63,31 +82,43 @@ void scanner_find(struct catalog_fixture *fixture, const struct digest *image, c
     scanner_find_as(fixture, "trivy", image, details);
 }
 
+/* Below LEVEL_12, the details themselves are the blob, and the summary counts its lists. */
+static char *former_summary(struct catalog_fixture *fixture, const char *details,
+                            struct scan_blob *blob)
+{
+    static const uint64_t holders[] = {1, 2};
+    json_t *summary = json_loads(details, 0, NULL), *counts = json_object();
+    char *text;
+
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        json_object_set_new(counts, severity_names[i],
+                            json_pack("{s:i, s:i}", "fixable",
+                                      (int)scan_summary_count(summary, i, true), "unfixable",
+                                      (int)scan_summary_count(summary, i, false)));
+    }
+    json_object_set_new(summary, "vulnerabilities", counts);
+    text = json_dumps(summary, JSON_COMPACT);
+    json_decref(summary);
+    *blob = (struct scan_blob){.digest = digest_of_text(details),
+                               .size = strlen(details),
+                               .claim = {holders, 2, fixture->time_ms, BYTES_NONE}};
+    return text;
+}
+
 struct digest scanner_hand_in_blob(struct catalog_fixture *fixture, const struct digest *image,
                                    const char *details)
 {
-    static const uint64_t holders[] = {1, 2};
-    struct scan_blobs blobs = {.findings.claim = {holders, 2, fixture->time_ms, BYTES_NONE}};
-    struct kept_result result = {.tool_version = text_of("1"),
-                                 .database_ms = fixture->time_ms,
-                                 .fingerprint = text_of("findings")};
-    struct buffer command = fixture_command(), summary = fixture_command(), findings;
-    struct command_id id = fixture_id(fixture);
-    struct scanner_record scanner = trivy();
-    json_t *parsed;
+    struct scan_blob blob;
+    char *summary = report_details(fixture, details, &blob);
 
-    assert_int_equal(scan_findings_parse(text_of(details), &parsed), OK);
-    buffer_init(&findings, SCAN_BLOB_MAX);
-    scan_blobs_split(parsed, &findings, &summary);
-    digest_of(DIGEST_SHA256, buffer_view(&findings), &blobs.findings.digest);
-    blobs.findings.size = findings.size;
-    result.details = buffer_view(&summary);
-    command_scan_stored(&command, &id, scanner.name, &scanner, image, &result, &blobs, BYTES_NONE);
-    buffer_release(&findings);
-    buffer_release(&summary);
-    json_decref(parsed);
-    assert_int_equal(fixture_apply(fixture, &command), OK);
-    return blobs.findings.digest;
+    if (blob.digest.algorithm == 0) {
+        free(summary);
+        summary = former_summary(fixture, details, &blob);
+    }
+    report_hide(&blob.digest);
+    store_result(fixture, "trivy", image, summary, &blob);
+    free(summary);
+    return blob.digest;
 }
 
 void scanner_give_up(struct catalog_fixture *fixture, const struct digest *image, const char *cause)

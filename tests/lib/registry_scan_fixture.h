@@ -6,7 +6,8 @@
 
 /* The registry's scanners beside the pipeline of finding_fixture.h, with made-up results. */
 
-#define SCANNER_KEYS "\"keys\":{\"ci\":{\"pem\":\"x\"},\"registry\":{\"scanner\":\"trivy\"}}"
+#define SCANNER_KEYS                                                                               \
+    "\"keys\":{\"ci\":{\"pem\":\"x\"," ALL_GRANTS "},\"registry\":{\"scanner\":\"trivy\"}}"
 
 /* Details with these high vulnerabilities, as a list in JSON. */
 #define HIGH(entries)                                                                              \
@@ -15,9 +16,10 @@
 
 /* Add or change the scanner "trivy". */
 void scanner_cover(struct catalog_fixture *fixture, const char *pattern);
-/* Its result, from a database of this moment. */
+/* Its result, from a database of this moment. details: see report_fixture.h. */
 void scanner_find(struct catalog_fixture *fixture, const struct digest *image, const char *details);
-/* The same as blobs on members 1 and 2. Returns the findings. */
+/* The same, but always as a blob on members 1 and 2, which reports_read() does not reach. Returns
+ * its digest. */
 struct digest scanner_hand_in_blob(struct catalog_fixture *fixture, const struct digest *image,
                                    const char *details);
 void scanner_give_up(struct catalog_fixture *fixture, const struct digest *image,

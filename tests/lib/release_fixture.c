@@ -3,9 +3,11 @@
 #include "promotion/migrations/release_migration.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_tags.h"
 #include "promotion/record/revisions.h"
-#include "promotion/releases/rollback.h"
-#include "promotion/releases/rollback_choice.h"
+#include "promotion/releases/migrations/rollback.h"
+#include "promotion/releases/restored_tags.h"
+#include "promotion/releases/rollback_preview.h"
 #include "store/catalog/migrations/releases_cursor.h"
 #include "store/catalog/replay.h"
 
@@ -331,8 +333,9 @@ static bool choose_revision(struct preview *preview, const struct release_wish *
                                                    .release = text_of(wish->release)},
                            &preview->choice, NULL) == OK &&
            preview->choice.outcome == ROLLBACK_POSSIBLE &&
-           environment_of_revision(&reading->txn, reading->pipeline, reading->part.stage,
-                                   preview->choice.revision, &reading->part.instant, NULL) == OK;
+           (preview->choice.is_predicted ||
+            environment_of_revision(&reading->txn, reading->pipeline, reading->part.stage,
+                                    preview->choice.revision, &reading->part.instant, NULL) == OK);
 }
 
 /* False: the preview fails. */
@@ -342,6 +345,11 @@ static bool add_repository(struct preview *preview, struct bytes repository,
     struct environment_part *part = &preview->reading.part;
 
     part->only = repository;
+    if (preview->choice.is_predicted) {
+        add_release(preview, &preview->choice.digest, false);
+        preview->leaving[0].release = text_of(preview->choice.name);
+        return true;
+    }
     if (!add_moved_tags(preview) || (how != ROLL_BACK_ONLY_TAGS && add_releases(preview) != OK)) {
         return false;
     }
@@ -381,7 +389,13 @@ struct release_result release_request_wish(struct catalog_fixture *fixture, cons
             .preview_index = fixture->index,
             .revision = preview->choice.revision,
             .hold = wish->is_whole_stage ? ROLLBACK_HOLDS_STAGE : ROLLBACK_HOLDS_REPOSITORY,
-            .is_chosen = preview->reading.part.stage->is_forward_only && !wish->is_implicit};
+            .is_chosen =
+                !wish->is_implicit &&
+                (catalog_level(&preview->reading.txn) >= LEVEL_12 ||
+                 stage_is_forward_only(&preview->reading.txn, preview->reading.part.stage))};
+    }
+    if (preview->choice.is_predicted) {
+        request.rollback = (struct rollback_terms){.hold = ROLLBACK_HOLDS_REPOSITORY};
     }
     request.n_items = preview->n_entering;
     request.n_leaving = preview->n_leaving;

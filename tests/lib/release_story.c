@@ -5,6 +5,7 @@
 #include "promotion/changes/import.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
+#include "store/catalog/content/commits.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/prune_fixture.h"
 
@@ -25,7 +26,9 @@ static void put_pipeline(struct story *story, bool is_open)
              "{\"name\":\"test\",\"repos\":\"test/shop/*\",\"write\":\"%s\",\"from\":\"dev\"%s},"
              "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
              "\"from\":\"test\"%s}]}",
-             story->is_forward_only ? "\"forwardOnly\":true," : "",
+             story->is_forward_only ? "\"forwardOnly\":true,"
+             : story->is_lenient    ? "\"forwardOnly\":false,"
+                                    : "",
              is_open ? "open" : "promotion-only", is_open ? "" : story->settings,
              story->prod_settings);
     if (shop_pipeline(&story->fixture, "shop", document) != OK) {
@@ -92,6 +95,16 @@ static const struct digest *provide_image(struct story *story, const char *repos
 const struct digest *story_image(struct story *story, const char *name)
 {
     return provide_image(story, "dev/shop/web", name);
+}
+
+void story_label(struct story *story, const char *image, const char *commit)
+{
+    const struct digest digest = *story_image(story, image);
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(&story->fixture);
+
+    command_image_commit(&command, &id, text_of("caisson"), &digest, text_of(commit));
+    assert_int_equal(fixture_apply(&story->fixture, &command), OK);
 }
 
 const char *story_name(const struct story *story, const struct digest *digest)
@@ -309,7 +322,9 @@ static bool commit_first_ready(struct catalog_fixture *fixture)
     }
     catalog_read_end(&txn);
     for (size_t i = 0; i < n; i++) {
-        (void)shop_commit(fixture, ids[i]);
+        if (shop_commit(fixture, ids[i]).status == ERROR_CONFLICT) {
+            (void)shop_commit(fixture, ids[i]); /* It may have a new plan. */
+        }
         if (shop_state(fixture, ids[i]) != PROMOTION_OPEN) {
             return true;
         }
@@ -364,8 +379,9 @@ static void administer(struct story *story, const char *word)
         }
     } else if (strcmp(word, "forget") == 0) {
         forget_deleted(story);
-    } else if (strcmp(word, "forward") == 0) {
-        story->is_forward_only = true;
+    } else if (strcmp(word, "forward") == 0 || strcmp(word, "lenient") == 0) {
+        story->is_forward_only = word[0] == 'f';
+        story->is_lenient = word[0] == 'l';
         put_pipeline(story, story->is_open);
     } else {
         story->is_open = strcmp(word, "open") == 0;

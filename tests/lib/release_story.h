@@ -24,7 +24,7 @@
  *   #NAME         delete the image in test
  *   $NAME         push a signature of the image to test, with a tag such as sha256-HEX.sig
  *   =open         let test accept pushes, until "=close"; its settings are off meanwhile
- *   =forward      set forward_only
+ *   =forward      set forward_only, which is the default from level 12 on; "=lenient" unsets it
  *   =upgrade      raise the level to 9; "=migrate" then records the releases
  *   =level11      raise the level to 11
  *   =import       import the tags of web from dev
@@ -41,7 +41,7 @@ constexpr int STORY_TEXT_MAX = 512;
 struct story {
     struct catalog_fixture fixture;
     const char *settings, *prod_settings; /* More members of the stages test and prod. */
-    bool is_open, is_forward_only;
+    bool is_open, is_forward_only, is_lenient;
     const char *reason;                   /* For the next rollbacks. */
     struct release_result last, previous; /* The last two requests. */
     char names[STORY_IMAGES_MAX][32];
@@ -63,6 +63,8 @@ struct release_result story_request(struct story *story, const char *step);
 
 /* The digest of the image with this name. A new one is pushed to dev. */
 const struct digest *story_image(struct story *story, const char *name);
+/* Record the commit in the label "revision" of the image with this name. */
+void story_label(struct story *story, const char *image, const char *commit);
 /* The name of an image; "none" for algorithm 0. */
 const char *story_name(const struct story *story, const struct digest *digest);
 

@@ -1,4 +1,5 @@
 #include "tests/lib/set_fixture.h"
+#include "tests/lib/outcome_words.h"
 
 struct shop_result set_send(struct catalog_fixture *fixture, const char *name, const char *to,
                             struct promotion_request request)
@@ -37,6 +38,7 @@ const struct evaluation *set_evaluate(struct catalog_fixture *fixture, const cha
 
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
+    evaluation_to_words(&txn, &promotion, &evaluation);
     catalog_read_end(&txn);
     promotion_destroy(&promotion);
     return &evaluation;

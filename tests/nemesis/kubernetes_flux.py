@@ -17,8 +17,8 @@ from caisson import digest_of, wait_until
 
 _NAMESPACE = "flux-system"
 _PIPELINE = {"kind": "pipeline", "name": "shop", "stages": [
-    {"name": "dev", "repositories": "dev/shop/*", "write": "open"},
-    {"name": "prod", "repositories": "prod/shop/*", "write": "promotion-only", "from": "dev"}]}
+    {"name": "dev", "repositories": "dev/shop/*"},
+    {"name": "prod", "repositories": "prod/shop/*"}]}
 
 
 class _Flux:
@@ -126,18 +126,25 @@ class TestFlux:
             wait_for("1.7.0")
             flux.promote("web", "1.7.1")
             wait_for("1.7.1")
-            flux.caisson("rollback", "prod/shop/web", "--delete-tags", "--wait", "1m")
+            flux.caisson("rollback", "prod/shop/web:1.7.1", "--wait", "1m")
             wait_for("1.7.0")
+            assert digests["1.7.1"] in flux.caisson("tag", "show", "prod/shop/web:1.7.1", "-o", "json")
             flux.kubectl("delete", "imagepolicy/web", "imagerepository/web")
 
     def test_flux__the_sources_follow_promotions(self, flux):
+        def wait_for(version):
+            manifest, archive = digests[version]
+            flux.wait_for("ocirepository/shop", "{.status.artifact.revision}", f"{version}@{manifest}")
+            flux.wait_for("helmchart/shop", "{.status.artifact.revision} {.status.artifact.digest}",
+                          f"{version} {archive}")
+
         with flux.controller(go_tool.FLUX_SOURCE, "--storage-addr=127.0.0.1:9090", "--storage-adv-addr=127.0.0.1:9090"):
             digests = {version: flux.push_chart(version) for version in ("1.7.0", "1.7.1", "2.0.0")}
-            for version in ("1.7.0", "1.7.1"):
-                flux.promote("chart", version)
-                flux.apply("kind: OCIRepository")  # The second time changes nothing.
-                manifest, archive = digests[version]
-                flux.wait_for("ocirepository/shop", "{.status.artifact.revision}", f"{version}@{manifest}")
-                flux.wait_for("helmchart/shop", "{.status.artifact.revision} {.status.artifact.digest}",
-                              f"{version} {archive}")
+            flux.promote("chart", "1.7.0")
+            flux.apply("kind: OCIRepository")
+            wait_for("1.7.0")
+            flux.promote("chart", "1.7.1")
+            wait_for("1.7.1")
+            flux.caisson("rollback", "prod/shop/chart:1.7.1", "--wait", "1m")
+            wait_for("1.7.0")
             flux.kubectl("delete", "ocirepository/shop", "helmchart/shop", "helmrepository/caisson")

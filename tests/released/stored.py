@@ -221,7 +221,8 @@ def _differences_of(question, before, now):
         if now.get(place) != value and not (
                 _is_of_the_moment(question, place) or _is_kept_longer(question, place, value, now.get(place)) or
                 _is_named_by_version(question, place, value, now.get(place)) or
-                _has_new_default(question, place, value, now.get(place))):
+                _has_new_default(question, place, value, now.get(place)) or
+                _is_decided_by_the_head(question, place, value, now) or _says_head(place, value, now.get(place))):
             yield f"{question} {place}: {now.get(place, 'gone')}, was {value}"
 
 
@@ -258,6 +259,27 @@ def _has_new_default(question, place, before, now):
     if question.startswith("/api/v1/retention") and place.endswith("/undo"):
         return (before, now) == ("3d", "7d")
     return question.startswith("/api/v1/audit/entries") and place == "/json/last" and (now or 0) > before
+
+
+def _is_decided_by_the_head(question, place, before, now):
+    """From level 12 on, a lockfile always pins heads. And an open promotion of an image without a name would leave
+    the head "1" in place, which counts as a version. now: all leaves of the answer."""
+    if "/lock?" in question:
+        return (place, before, now.get(place)) == ("/json/leading", False, True)
+    effect = re.fullmatch(r"(.*)/releases/0/(leader/(digest|name)|summary)", place)
+    return bool(effect and now.get(f"{effect[1]}/state") in ("awaiting_approval", "blocked") and
+                now.get(f"{effect[1]}/releases/0/entering/0/name", "").startswith("sha256:") and
+                now.get(f"{effect[1]}/releases/0/leader/name") == "1")
+
+
+def _says_head(place, before, now):
+    """The summaries of releases now call the leading release the head."""
+    if not place.endswith("/summary") or not isinstance(before, str):
+        return False
+    for old, new in (("current and leading", "current, and the head"), ("the leading release", "the head"),
+                     ("leads afterwards", "is the head afterwards"), ("still leads", "remains the head")):
+        before = before.replace(old, new)
+    return before == now
 
 
 def _is_of_the_moment(question, place):

@@ -29,6 +29,12 @@ CHANGES = {
     "`kind: pipeline` and `name: shop`": [  # Only a step that prepares the page has the old form.
         ("tests/manual/docs/operate/bucket.steps", "pipeline: shop\n", "kind: pipeline\nname: shop\n"),
         ("tests/manual/docs/operate/bucket.steps", " repos: ", " repositories: ")],
+    "**Every pipeline is forward-only.**": [  # A step that prepares the page promotes a replaced release again.
+        ("tests/manual/docs/use/promotions.steps", "name: shop\nstages:", "name: shop\nforward_only: false\nstages:")],
+    "**Results of gates name the tag.**": [
+        ("docs/start/tutorial.md", "check e2e of sha256:...", "check e2e of test/shop/web 1.0"),
+        ("docs/use/releases.md", "the chart dev/shop/chart declares", "the chart dev/shop/chart 0.9.0 declares"),
+        ("docs/use/scans.md", "hub/library/nginx sha256:..., scanned", "hub/library/nginx 1.25 sha256:..., scanned")],
 }
 # The same for the steps alone, where they depend on the machine that runs the tests.
 OF_THE_MACHINE = (
@@ -38,6 +44,9 @@ OF_THE_MACHINE = (
     ("refresh\ncaisson promote", """refresh
 timeout 60 sh -c 'until caisson tag list test/shop/web -q | grep -q "1.3.0$"; do sleep 0.2; done'
 caisson promote"""))
+# The same for a made-up scan, whose finding must have the version that its list of packages has.
+MADE_UP = (('Finding("CVE-2026-1111", "critical"), Finding("CVE-2026-2222"',
+            'Finding("CVE-2026-1111", "critical", version="3.0.20"), Finding("CVE-2026-2222"'),)
 # These need the machines of the production cluster, which this test does not set up.
 LEFT_OUT = {"docs/install/ansible.md", *manual.PRODUCTION}
 PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO,
@@ -58,7 +67,7 @@ def lay_out(program, tree):
         if path.name != "caisson":  # The sandbox puts the program there.
             (tree / "build" / path.name).symlink_to(path)
     for path in filter(pathlib.Path.is_file, (tree / "tests/manual").rglob("*")):
-        for before, after in OF_THE_MACHINE:
+        for before, after in OF_THE_MACHINE + MADE_UP:
             path.write_text(path.read_text().replace(before, after))
     for name, before, after in (change for changes in CHANGES.values() for change in changes):
         text = (tree / name).read_text()

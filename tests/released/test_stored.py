@@ -10,6 +10,7 @@ import pytest
 import caisson
 import clocks
 import stored
+import versions
 from restores import blob_file
 
 pytestmark = [pytest.mark.long,
@@ -47,6 +48,7 @@ def test_stored_data_answers_as_then_and_goes_on(archive):
         answers = cluster.then["answers"]
         for node in stored.numbers(cluster):
             answers_as_then(cluster, node, answers)
+        serves_the_same_tags(cluster)
         cluster.kill_all()
         cluster.forget_catalogs()
         cluster.start()
@@ -69,6 +71,7 @@ def test_a_stored_backup_is_restored_and_goes_on(archive):
                      for line in stored.differences(cluster, node, dict(answers[node - 1::cluster.nodes]))
                      if not is_changed_by_a_restore(line)]
         assert not different, "\n".join(different)
+        serves_the_same_tags(cluster)
         pulls_all_images(cluster)
         goes_on(cluster)
 
@@ -90,6 +93,15 @@ def test_evidence_is_verified_again_when_the_last_node_comes_late():
 def answers_as_then(cluster, node, answers):
     different = list(stored.differences(cluster, node, answers))
     assert not different, f"node {node}:\n" + "\n".join(different)
+
+
+def serves_the_same_tags(cluster):
+    """After the migration to the ledger, all tag lists and the images of all tags are exactly those of then."""
+    versions.wait_migrated(cluster)
+    then = {question: answer for question, answer in cluster.then["answers"].items()
+            if re.fullmatch(r"/v2/.+/(tags/list|manifests/[^:/]+)", question) and answer["status"] == 200}
+    assert {question.split("/")[-2] for question in then if "/prod/" in question} == {"tags", "manifests"}
+    assert {question: stored.answer(cluster, 2, question) for question in then} == then
 
 
 def is_changed_by_a_restore(line):

@@ -1,10 +1,13 @@
 #include "node/access/issuers/preset.h"
 
 #include "base/bytes.h"
+#include "promotion/evidence/ci_event.h"
 
 #include <stdio.h>
 #include <string.h>
 
+/* Buildkite's tokens name no user, and their build_source is "webhook" for a push and for a pull
+ * request alike. CircleCI's name no event. */
 static const struct issuer_preset presets[] = {
     {"github",
      "https://token.actions.githubusercontent.com",
@@ -13,7 +16,9 @@ static const struct issuer_preset presets[] = {
       [FROM_REPOSITORY_ID] = "repository_id",
       [FROM_RUN] = "run_id",
       [FROM_COMMIT] = "sha",
-      [FROM_REF] = "ref"}},
+      [FROM_REF] = "ref"},
+     .starter = "actor_id",
+     .event = "event_name"},
     {"gitlab",
      "https://gitlab.com",
      {"project_id", "namespace_id"},
@@ -21,7 +26,9 @@ static const struct issuer_preset presets[] = {
       [FROM_REPOSITORY_ID] = "project_id",
       [FROM_RUN] = "pipeline_id",
       [FROM_COMMIT] = "sha",
-      [FROM_REF] = "ref"}},
+      [FROM_REF] = "ref"},
+     .starter = "user_id",
+     .event = "pipeline_source"},
     {"kubernetes",
      NULL,
      {"sub", "kubernetes.io.namespace", "kubernetes.io.serviceaccount.uid"},
@@ -40,7 +47,9 @@ static const struct issuer_preset presets[] = {
      {[FROM_REPOSITORY] = "oidc.circleci.com/vcs-origin",
       [FROM_REPOSITORY_ID] = "oidc.circleci.com/project-id",
       [FROM_RUN] = "oidc.circleci.com/workflow-id",
-      [FROM_REF] = "oidc.circleci.com/vcs-ref"}},
+      [FROM_REF] = "oidc.circleci.com/vcs-ref"},
+     .starter = "sub", /* org/ID/project/ID/user/ID, which may go on with the source. */
+     .starter_after = "/user/"},
     {"google", "https://accounts.google.com", {"sub"}, {NULL}},
     {"entra", NULL, {NULL}, {NULL}},
     {"okta", NULL, {NULL}, {NULL}},
@@ -72,6 +81,36 @@ void issuer_preset_names(struct buffer *out)
     for (size_t i = 0; i < sizeof presets / sizeof presets[0]; i++) {
         buffer_print(out, "%s%s", i > 0 ? ", " : "", presets[i].name);
     }
+}
+
+bool issuer_preset_starter(const struct issuer_preset *preset, const json_t *claims,
+                           char out[CLAIM_TEXT_MAX])
+{
+    const char *id;
+    size_t size;
+
+    if (preset->starter == NULL || !claim_text(claims, preset->starter, out)) {
+        return false;
+    }
+    if (preset->starter_after == NULL) {
+        return true;
+    }
+    id = strstr(out, preset->starter_after);
+    if (id == NULL) {
+        return false;
+    }
+    id += strlen(preset->starter_after);
+    size = strcspn(id, "/");
+    memmove(out, id, size);
+    out[size] = '\0';
+    return true;
+}
+
+bool issuer_preset_outside_event(const struct issuer_preset *preset, const json_t *claims,
+                                 char out[CLAIM_TEXT_MAX])
+{
+    return preset->event != NULL && claim_text(claims, preset->event, out) &&
+           ci_event_cause(out) != CI_EVENT_OF_WRITERS;
 }
 
 const json_t *claim_find(const json_t *claims, const char *name)

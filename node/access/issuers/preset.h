@@ -18,6 +18,12 @@ struct issuer_preset {
     const char *owners[4];
     /* The claims with the origin of a job and its source code; NULL: it has none. */
     const char *origins[ORIGIN_PARTS];
+    /* The claim with the id of the user who started the job; NULL: it has none. With starter_after,
+     * the id is only the part of the claim between that text and the next slash. */
+    const char *starter, *starter_after;
+    /* The claim with the event that started the job (promotion/evidence/ci_event.h); NULL: it has
+     * none. */
+    const char *event;
 };
 
 /* NULL if there is none with that name. */
@@ -26,6 +32,13 @@ const struct issuer_preset *issuer_preset(struct bytes name);
 const struct issuer_preset *issuer_preset_at(const char *url);
 /* "github, gitlab, ...", for messages. */
 void issuer_preset_names(struct buffer *out);
+
+/* The id at the issuer of the user who started the job. False if the token does not tell. */
+bool issuer_preset_starter(const struct issuer_preset *preset, const json_t *claims,
+                           char out[CLAIM_TEXT_MAX]);
+/* True, with the event's name, if the token names an outsider's event, or an unknown one. */
+bool issuer_preset_outside_event(const struct issuer_preset *preset, const json_t *claims,
+                                 char out[CLAIM_TEXT_MAX]);
 
 /* Find a claim by name, whose dots may lead into objects ("kubernetes.io.serviceaccount.uid"). NULL
  * if there is none. Borrowed. */

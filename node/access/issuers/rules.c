@@ -3,8 +3,11 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/access/issuers/issuer.h"
 #include "node/access/issuers/preset.h"
+#include "store/catalog/access/providers.h"
 #include "store/catalog/access/trust.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
 #include <string.h>
@@ -77,6 +80,36 @@ enum error rule_claims_check(const json_t *claims, const struct issuer_preset *p
 
 /* --- matching --------------------------------------------------------------------------------- */
 
+const struct issuer_preset *rule_defaults(struct catalog_txn *txn, struct bytes issuer)
+{
+    const struct issuer_preset *preset = NULL;
+    struct identity_provider provider;
+    struct issuer opened;
+
+    if (catalog_level(txn) >= LEVEL_12 && catalog_provider(txn, issuer, &provider) == OK &&
+        issuer_open(&provider, &opened)) {
+        preset = opened.preset;
+        issuer_release(&opened);
+    }
+    return preset;
+}
+
+/* A job for an outsider's event can have the repository and the branch of the owner's jobs. */
+static bool event_fits(const json_t *wanted, const struct issuer_preset *defaults,
+                       const json_t *claims, struct reason *why)
+{
+    char event[CLAIM_TEXT_MAX];
+
+    if (defaults == NULL || !issuer_preset_outside_event(defaults, claims, event) ||
+        json_object_get(wanted, defaults->event) != NULL) {
+        return true;
+    }
+    reason_set(why,
+               "outsiders can cause the event %.50s, so it needs a rule with the claim %s=%.50s",
+               event, defaults->event, event);
+    return false;
+}
+
 static bool claim_fits(const char *name, const char *wanted, const json_t *claims,
                        struct reason *why)
 {
@@ -96,7 +129,8 @@ static bool claim_fits(const char *name, const char *wanted, const json_t *claim
 }
 
 /* The number of matching claims; 0 if the rule does not match. */
-static size_t count_fits(const struct trust_rule *rule, const json_t *claims, struct reason *why)
+static size_t count_fits(const struct trust_rule *rule, const struct issuer_preset *defaults,
+                         const json_t *claims, struct reason *why)
 {
     json_t *wanted = NULL;
     bool fits = json_parse(rule->claims, TRUST_CLAIMS_SIZE, &wanted, why) == OK;
@@ -108,19 +142,21 @@ static size_t count_fits(const struct trust_rule *rule, const json_t *claims, st
     {
         fits = fits && claim_fits(name, json_string_value(value), claims, why);
     }
-    n = fits ? json_object_size(wanted) : 0;
+    n = fits && event_fits(wanted, defaults, claims, why) ? json_object_size(wanted) : 0;
     json_decref(wanted);
     return n;
 }
 
-bool rule_fits(const struct trust_rule *rule, const json_t *claims, struct reason *why)
+bool rule_fits(const struct trust_rule *rule, const struct issuer_preset *defaults,
+               const json_t *claims, struct reason *why)
 {
-    return count_fits(rule, claims, why) > 0;
+    return count_fits(rule, defaults, claims, why) > 0;
 }
 
 enum error rule_find(struct catalog_txn *txn, struct bytes issuer, const json_t *claims,
                      struct bytes wanted, struct trust_rule *out, struct reason *why)
 {
+    const struct issuer_preset *defaults = rule_defaults(txn, issuer);
     size_t n_rules = 0, n_best = 0;
     struct reason mismatch = {""};
     struct trust_rule rule;
@@ -132,7 +168,7 @@ enum error rule_find(struct catalog_txn *txn, struct bytes issuer, const json_t 
             continue;
         }
         n_rules++;
-        n = count_fits(&rule, claims, &mismatch);
+        n = count_fits(&rule, defaults, claims, &mismatch);
         if (n > 0 && bytes_equal(rule.name, wanted)) {
             *out = rule;
             return OK;

@@ -222,6 +222,7 @@ static void trial_free(void *data)
 /* Append whether each rule of the token's issuer matches. */
 static void try_rules(struct catalog_txn *txn, const struct issuer_check *check, json_t *out)
 {
+    const struct issuer_preset *defaults = rule_defaults(txn, bytes_of_string(check->provider));
     struct trust_rule rule;
 
     TRUST_RULE_FOR_EACH (rule, txn) {
@@ -229,7 +230,7 @@ static void try_rules(struct catalog_txn *txn, const struct issuer_check *check,
         bool fits;
 
         if (bytes_equal_string(rule.issuer, check->provider)) {
-            fits = rule_fits(&rule, check->claims, &why);
+            fits = rule_fits(&rule, defaults, check->claims, &why);
             json_array_append_new(out, json_pack("{s:o, s:b, s:o*}", "name",
                                                  json_of_text(rule.name), "fits", fits, "because",
                                                  fits ? NULL : json_string(why.text)));

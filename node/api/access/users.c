@@ -19,6 +19,7 @@
 #include "node/http/exchange.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/imported.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/trust.h"
@@ -420,6 +421,12 @@ static enum error user_delete(struct api_call *call)
     return OK;
 }
 
+static enum error user_reinstate(struct api_call *call)
+{
+    command_user_reinstate(call->command, call->id, call->actor, call->name);
+    return OK;
+}
+
 const struct setting_handler user_handler = {&form_kinds[KIND_USER], users_export, user_put,
                                              user_delete, .hidden = user_find};
 
@@ -439,5 +446,7 @@ const struct route routes_users[] = {
               .check = subject_check_name, .body = API_BODY_JSON, .patterns = "users",
               .change = user_import, .status = 201, .conflict_status = 412,
               .as_conflict = ERROR_EXISTS),
+    API_ROUTE(HTTP_POST_, "/api/v1/users/{user}/reinstate", ACCESS_ADMIN, .change = user_reinstate,
+              .waits_for_all = true),
     {},
 };

@@ -13,6 +13,7 @@
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/handler/naming.h"
+#include "promotion/record/finding_records.h"
 #include "promotion/record/kept_scans.h"
 #include "promotion/retention/deletion.h"
 #include "promotion/retention/explain.h"
@@ -212,6 +213,24 @@ static json_t *why_scans(const struct why *why, bool *is_complete)
     return list;
 }
 
+struct report_users {
+    struct catalog_txn *txn;
+    json_t *list;
+};
+
+/* An attached report has no scanner. Its image may have been deleted. */
+static bool add_report_user(void *data, const struct digest *image)
+{
+    const struct report_users *users = data;
+    struct bytes repository = catalog_first_user(users->txn, image, BYTES_NONE);
+
+    json_array_append_new(users->list,
+                          json_pack("{s:n, s:o, s:o}", "scanner", "repository",
+                                    repository.size > 0 ? json_of_text(repository) : json_null(),
+                                    "digest", json_of_digest(image)));
+    return json_array_size(users->list) < NAMES_MAX;
+}
+
 /* --- the answer ------------------------------------------------------------------------------- */
 
 static json_t *why_json(struct why *why)
@@ -245,6 +264,8 @@ static json_t *why_json(struct why *why)
     is_complete = n < REPOSITORIES_MAX && why->naming.left > 0 && !why->is_cut;
     if (is_used_outside) {
         scans = why_scans(why, &is_complete);
+        is_complete &= finding_search_report(why->txn, &why->digest, SCANS_MAX, add_report_user,
+                                             &(struct report_users){why->txn, scans});
         receipts = kept_scans_search(
             why->txn, &(struct kept_search){is_same, &why->digest, NAMES_MAX}, &is_complete);
     }

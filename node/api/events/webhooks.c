@@ -12,7 +12,7 @@
 #include "node/events/event.h"
 #include "node/http/exchange.h"
 #include "promotion/evaluation/webhook.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/severity.h"
 #include "store/catalog/audit/changes/webhook_records.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/events/webhook_states.h"

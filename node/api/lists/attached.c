@@ -12,6 +12,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/record/scan_search.h"
 #include "store/catalog/scans/scans.h"
 
 #include <string.h>
@@ -85,7 +86,10 @@ static void add_scanned(const struct search *search, const struct image_manifest
     digest_format(subject->digest, digest);
     SCAN_FOR_EACH(row, search->txn, subject->digest)
     {
-        if (row.has_result && (row.result.names.algorithm != 0 || row.result.installed.size > 0) &&
+        struct digest report;
+
+        if (row.has_result && row.result.n_packages > 0 &&
+            scan_text_report(row.result.details, &report) &&
             has_room(search->out, search->out->list)) {
             json_t *entry = about_json(subject);
 
@@ -95,6 +99,21 @@ static void add_scanned(const struct search *search, const struct image_manifest
                                  "kind", "sbom", "scanner", json_of_text(row.scanner), "state",
                                  "scanned", "signers"));
             json_array_append_new(search->out->list, entry);
+        }
+    }
+}
+
+static void add_reports(const struct findings *findings, json_t *reports)
+{
+    char layer[DIGEST_TEXT_MAX];
+    struct digest blob;
+
+    for (size_t i = 0; i < findings->n_facts; i++) {
+        const struct evidence_fact *fact = &findings->facts[i];
+
+        if (scan_text_has_findings(fact->details) && scan_text_report(fact->details, &blob)) {
+            digest_format(&fact->blob, layer);
+            json_object_set_new(reports, layer, json_of_digest(&blob));
         }
     }
 }
@@ -121,6 +140,7 @@ static void visit_subject(void *data, const struct image_manifest *subject)
             search->out->manifests,
             manifest_json(subject, &findings, &findings.attached[i], search->can_check));
     }
+    add_reports(&findings, search->out->reports);
     findings_release(&findings);
     add_scanned(search, subject);
 }
@@ -132,7 +152,8 @@ void attached_find(struct catalog_txn *txn, struct bytes repository, const struc
         .txn = txn, .repository = repository, .platform = platform, .now_ms = now_ms, .out = out};
     struct pipeline *pipeline = NULL;
 
-    *out = (struct attached){.manifests = json_array(), .list = json_array()};
+    *out = (struct attached){
+        .manifests = json_array(), .list = json_array(), .reports = json_object()};
     (void)repository_stage(txn, repository, &pipeline);
     if (pipeline != NULL && pipeline->trust != NULL) {
         search.trust = pipeline->trust_revision;
@@ -150,6 +171,7 @@ void attached_release(struct attached *attached)
 {
     json_decref(attached->manifests);
     json_decref(attached->list);
+    json_decref(attached->reports);
 }
 
 /* --- from the manifests ----------------------------------------------------------------------- */

@@ -16,7 +16,8 @@ constexpr int ATTACHED_MAX = 200; /* Manifests, and attachments in all of them. 
 
 struct attached {
     json_t *manifests; /* Those that hold attachments: "manifest", "subject", "platform", ... */
-    json_t *list; /* The schema Attachment of docs/openapi.yaml. A null kind: read it to tell. */
+    json_t *list;    /* The schema Attachment of docs/openapi.yaml. A null kind: read it to tell. */
+    json_t *reports; /* The blob of each verified scan report, by the id of its attachment. */
     bool is_cut;
 };
 

@@ -19,7 +19,8 @@
 #include "node/http/response.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/reading.h"
-#include "promotion/evidence/scan_blobs.h"
+#include "promotion/record/scan_search.h"
+#include "promotion/reports/scan_report.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scans.h"
@@ -35,6 +36,7 @@ constexpr int ITEMS_PAGE_MAX =
     10000; /* Each page reads the whole document, so exports take large ones. */
 
 constexpr unsigned GROWTH = 2; /* The content, and the payload of an envelope. */
+constexpr size_t ADVISORIES_SIZE_MAX = 7 * 1024 * 1024; /* Bytes, to fit into one answer. */
 
 struct request {
     struct exchange *exchange;
@@ -48,8 +50,10 @@ struct request {
     /* The layer that is being read. */
     json_t *entry;
     struct digest subject;
+    bool lacks_packages;       /* The scanner's list is not whole, as from a worker of 0.11. */
     uint64_t n_items, n_found; /* Its items, and those that match q. */
     struct reason problem;
+    json_t *advisories;   /* What the wanted scan report adds to its reading; NULL: nothing. */
     struct buffer answer; /* The wanted entry, as JSON, or its document. */
 };
 
@@ -58,6 +62,7 @@ static void request_free(void *data)
     struct request *request = data;
 
     attached_release(&request->attached);
+    json_decref(request->advisories);
     buffer_release(&request->answer);
     free(request);
 }
@@ -185,21 +190,34 @@ static void describe(struct request *request, json_t *reading_taken)
             describe_page(request, reading_taken);
             json_object_update(whole, reading_taken);
         }
+        if (request->advisories != NULL) {
+            json_object_update_new(whole, request->advisories);
+            request->advisories = NULL;
+        }
         response_write_json(request->exchange, whole, &request->answer);
     }
     json_decref(reading_taken);
 }
 
-static bool is_wanted_report(const struct request *request)
+static void describe_packages(struct request *request, struct bytes blob,
+                              const struct reading_filter *filter)
 {
-    return request->wanted.size > 0 && !request->is_download &&
-           bytes_equal_string(json_member_bytes(request->entry, "kind"), "scan");
+    struct scan_report *report = scan_report_open(blob);
+    json_t *reading = report != NULL ? reading_of_packages(report, filter) : NULL;
+
+    if (reading == NULL) {
+        reason_set(&request->problem, "the scanner's list cannot be read");
+    } else if (request->lacks_packages) {
+        json_object_set_new(reading, "is_cut", json_true());
+    }
+    describe(request, reading);
+    scan_report_close(report);
 }
 
 static void layer_run(struct background_read *read, struct buffer *content)
 {
     struct request *request = read->data;
-    const struct reading_filter filter = {is_on_page, request, is_wanted_report(request)};
+    const struct reading_filter filter = {is_on_page, request};
     json_t *reading = NULL;
 
     if (request->is_download) {
@@ -208,7 +226,7 @@ static void layer_run(struct background_read *read, struct buffer *content)
         (void)!reading_unwrap(buffer_view(content), &request->subject, &request->answer,
                               &request->problem);
     } else if (json_object_get(request->entry, "scanner") != NULL) {
-        describe(request, reading_of_installed(buffer_view(content), &filter));
+        describe_packages(request, buffer_view(content), &filter);
     } else if (reading_make(buffer_view(content), &request->subject, &filter, &reading,
                             &request->problem) == OK) {
         describe(request, reading);
@@ -267,24 +285,21 @@ static void read_scanned(struct request *request, json_t *entry)
     struct digest subject = digest_member(entry, "subject");
     struct catalog_txn txn;
     struct scan_record row;
-    struct buffer names;
+    struct digest blob;
     bool is_there;
 
     request->entry = entry;
-    buffer_init(&names, EVIDENCE_BLOB_MAX);
     catalog_read(worker->catalog, &txn);
     is_there = catalog_scan(&txn, &subject, json_member_bytes(entry, "scanner"), &row) == OK &&
-               row.has_result;
-    buffer_append(&names, is_there ? row.result.installed : BYTES_NONE);
+               row.has_result && scan_text_report(row.result.details, &blob);
+    request->lacks_packages = is_there && !scan_text_lists_packages(row.result.details);
     catalog_read_end(&txn);
     if (!is_there) {
         give_up(request, ERROR_NOT_FOUND, "the scanner's result no longer exists");
-    } else if (row.result.names.algorithm != 0) {
-        background_read_start(worker, &request->read, &row.result.names, SCAN_BLOB_MAX);
     } else {
-        background_read_text(worker, &request->read, &names);
+        request->read.growth = SCAN_REPORT_GROWTH;
+        background_read_start(worker, &request->read, &blob, SCAN_REPORT_MAX);
     }
-    buffer_release(&names);
 }
 
 static void read_layer(struct request *request, json_t *entry)
@@ -295,7 +310,6 @@ static void read_layer(struct request *request, json_t *entry)
 
     request->entry = entry;
     request->subject = digest_member(entry, "subject");
-    request->read.n_values = is_wanted_report(request) ? EVIDENCE_VALUES_MAX : READING_VALUES_MAX;
     if (claimed > 0 && claimed <= (int64_t)request->left) {
         request->left -= (size_t)claimed;
         error = read_pullable(request, PULLABLE_BLOB, &digest, (size_t)claimed);
@@ -315,6 +329,57 @@ static void read_layer(struct request *request, json_t *entry)
     end_layer(request, ERROR_INVALID);
 }
 
+static void advisories_run(struct background_read *read, struct buffer *content)
+{
+    struct request *request = read->data;
+    struct scan_report *report = scan_report_open(buffer_view(content));
+    json_t *set = json_object();
+    size_t size = 0, i = 0;
+
+    for (; report != NULL && i < report->n_findings && size < ADVISORIES_SIZE_MAX; i++) {
+        size += scan_advisory_add(set, report->findings[i].ids.first, &report->findings[i]);
+    }
+    request->advisories = json_pack("{s:o, s:b}", "advisories", set, "is_cut",
+                                    report == NULL || i < report->n_findings);
+    scan_report_close(report);
+}
+
+static void advisories_done(struct background_read *read, enum error error)
+{
+    struct request *request = read->data;
+
+    if (ends_with(request, error)) {
+        return;
+    }
+    if (error != OK) {
+        request->advisories = json_pack("{s:{}, s:b}", "advisories", "is_cut", true);
+    }
+    read->growth = GROWTH;
+    read->run = layer_run;
+    read->done = layer_done;
+    read_layer(request, request->entry);
+}
+
+/* The titles, scores and links of a verified scan report are in the blob that was made of it. */
+static void read_attachment(struct request *request, json_t *entry)
+{
+    const json_t *report =
+        json_object_get(request->attached.reports, json_member_string(entry, "id"));
+    struct digest blob;
+
+    if (request->wanted.size == 0 || request->is_download ||
+        digest_parse(json_bytes(report), &blob) != OK) {
+        read_layer(request, entry);
+        return;
+    }
+    request->entry = entry;
+    request->read.growth = SCAN_REPORT_GROWTH;
+    request->read.run = advisories_run;
+    request->read.done = advisories_done;
+    background_read_start(exchange_worker(request->exchange), &request->read, &blob,
+                          SCAN_REPORT_MAX);
+}
+
 static void read_next(struct request *request)
 {
     json_t *list = request->attached.list, *entry;
@@ -326,7 +391,7 @@ static void read_next(struct request *request)
             continue;
         }
         if (json_object_get(entry, "scanner") == NULL) {
-            read_layer(request, entry);
+            read_attachment(request, entry);
         } else if (request->is_download) {
             give_up(request, ERROR_NOT_FOUND, "a scanner's list is at the image's path /sbom");
         } else {

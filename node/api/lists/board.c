@@ -22,6 +22,7 @@
 #include "promotion/policy/stage_sources.h"
 #include "promotion/releases/change.h"
 #include "promotion/views/view.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/glob_pairs.h"
@@ -96,6 +97,7 @@ static bool add_warning(struct board *board, const struct stage *stage, struct b
         return false;
     }
     history_check_add_warning(&outcome, cell);
+    sentence_restore_details(cell);
     json_object_set_new(cell, "is_source_ruled_out", json_boolean(is_ruled_out));
     return is_ruled_out;
 }

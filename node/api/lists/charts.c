@@ -17,6 +17,7 @@
 #include "node/http/virtual_name.h"
 #include "node/registry/virtual_owner.h"
 #include "node/remotes/known.h"
+#include "node/remotes/lists.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/cached/blocked.h"
 #include "store/catalog/catalog_read.h"
@@ -24,6 +25,8 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unlisted_tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/repositories/resolution.h"
@@ -71,6 +74,7 @@ struct listing {
     struct bytes repository;
     struct bytes named;  /* Its name in the index, which may be in a virtual repository. */
     struct bytes remote; /* Empty: it belongs to none. */
+    bool has_unlisted;
 };
 
 static struct bytes last_part(struct bytes repository)
@@ -215,6 +219,7 @@ static bool add_tag(struct listing *listing, struct bytes name, bool is_offered)
         (void)member_of(listing->reserved, name_of(listing, notes), json_true);
     }
     if (is_offered && is_own_version(name, &version, notes) &&
+        !(listing->has_unlisted && tag_is_unlisted(listing->txn, listing->repository, name)) &&
         pullable_find(exchange_worker(listing->exchange), listing->txn, listing->repository,
                       PULLABLE_MANIFEST, &tag.digest, &chart, NULL) == OK &&
         !is_blocked(listing, &chart)) {
@@ -281,6 +286,11 @@ static void add_repository(struct listing *listing, struct bytes named, struct b
     listing->repository = repository;
     listing->named = named;
     listing->remote = remote.record.name;
+    listing->has_unlisted = repository_has_unlisted_tags(listing->txn, repository);
+    /* Helm may be the only client, so nobody else would notice that a version was withdrawn. */
+    if (listing->remote.size > 0 && is_offered && catalog_level(listing->txn) >= LEVEL_12) {
+        remote_tags_renew(exchange_worker(listing->exchange), repository);
+    }
     NEWEST_TAG_FOR_EACH (place, listing->txn, repository, &start) {
         if (add_tag(listing, place.name, is_offered) && !is_offered) {
             if (may_pull) {

@@ -54,6 +54,7 @@ static const unsigned char kinds[TABLE_N] = {[TABLE_PROMOTIONS] = 1 + ABOUT_PROM
                                              [TABLE_READ_ONLY] = 1 + ABOUT_HOLDS,
                                              [TABLE_STATUSES] = 1 + ABOUT_STATUSES,
                                              [TABLE_EVIDENCE] = 1 + ABOUT_EVIDENCE,
+                                             [TABLE_EXCERPTS] = 1 + ABOUT_EVIDENCE,
                                              [TABLE_SCANS] = 1 + ABOUT_SCANS,
                                              [TABLE_SCANNERS] = 1 + ABOUT_SCANS,
                                              [TABLE_EXCEPTIONS] = 1 + ABOUT_SCANS,

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
@@ -26,8 +27,11 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
 #include "promotion/record/finding_records.h"
+#include "promotion/record/image_walk.h"
 #include "promotion/record/scan_exceptions.h"
 #include "promotion/record/scan_search.h"
+#include "promotion/reports/scan_match.h"
+#include "promotion/scans/finding_list.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/kept_evidence.h"
@@ -48,9 +52,22 @@ constexpr unsigned ANSWER_MS = 5000; /* An answer begins no further image after 
 constexpr size_t FIX_SEARCH_COST_MAX = 16 * 1024 * 1024;
 constexpr unsigned REPOSITORIES_MAX =
     200; /* The most repositories that are examined for one image. */
-/* The most findings for one image, in all its repositories together. They are listed in one step
- * and on one page. */
-constexpr unsigned FINDINGS_MAX = 10000;
+/* The bytes of the rows of one image, in all its repositories together. They are listed in one step
+ * and on one page, which begins no further image after PAGE_SIZE_MAX bytes. */
+constexpr size_t IMAGE_SIZE_MAX = 7 * 1024 * 1024;
+constexpr size_t PAGE_SIZE_MAX = 768 * 1024;
+
+/* The repositories in which the current image is wanted. */
+struct repositories {
+    struct bytes names[REPOSITORIES_MAX];
+    size_t n;
+};
+
+/* A report about the current image in which the query has selected something. */
+struct origin {
+    const struct scan_report *selected;
+    struct scan_witness witness;
+};
 
 /* One step of a search. */
 struct listing {
@@ -64,11 +81,16 @@ struct listing {
     /* The current image. */
     struct digest subject;
     enum coverage coverage;
-    json_t *matches;
-    json_t *known; /* For each match, the time of the database by which it was found. */
-    json_t *seen;  /* The keys of the matches. */
-    size_t share;  /* The most matches that each of its repositories can list; 0: not known yet. */
+    bool is_unverified, is_too_large, is_refused; /* It has such a report. */
+    size_t size;                                  /* The bytes of its rows in all repositories. */
+    size_t share;                                 /* The most of those for one repository. */
     size_t fix_search_cost;
+    /* The same in the current repository. */
+    bool has_report;
+    struct finding_list matches;
+    struct origin *origins; /* By their numbers in the matches. */
+    size_t n_origins, origins_room;
+    json_t *rows; /* The matches, and then the packages without a finding. */
 };
 
 /* --- where an image is ------------------------------------------------------------------------ */
@@ -120,6 +142,36 @@ static bool is_wanted_in(const struct listing *listing, struct bytes repository,
            catalog_manifest(listing->txn, repository, &listing->subject, manifest) == OK;
 }
 
+static size_t size_of(const json_t *row)
+{
+    return json_dumpb(row, NULL, 0, JSON_COMPACT);
+}
+
+/* What a row says about its repository, beyond the place. */
+static void add_remedies(struct listing *listing, size_t row, struct fix_search *fixes,
+                         const json_t *exceptions, json_t *out)
+{
+    json_t *release = json_null();
+
+    if (row < listing->matches.n) {
+        const struct origin *origin =
+            &listing->origins[finding_list_origin(&listing->matches, row)];
+
+        finding_list_mark(&listing->matches, row, listing->txn, exceptions, out);
+        if (listing->fix_search_cost + fix_search_cost(fixes) <= FIX_SEARCH_COST_MAX) {
+            release =
+                fix_search_json(fixes, json_member_string(out, "vulnerability"), &origin->witness);
+        }
+    }
+    json_object_set_new(out, "mended_by", release);
+}
+
+static void note_coverage(struct listing *listing, enum coverage coverage)
+{
+    listing->coverage = coverage > listing->coverage ? coverage : listing->coverage;
+}
+
+/* The repository gets rows until they fill its share. The most severe come first. */
 static void add_findings(struct listing *listing, struct bytes repository, json_t *list)
 {
     struct fix_search_image image = {.in = {listing->txn, &listing->access, repository},
@@ -127,143 +179,159 @@ static void add_findings(struct listing *listing, struct bytes repository, json_
                                      .now_ms = listing->now_ms};
     struct fix_search *fixes;
     json_t *exceptions = scan_exceptions_for(listing->txn, repository, listing->now_ms);
-    json_t *place, *match;
-    size_t i;
+    json_t *place, *row;
+    size_t size = 0, i;
 
     image.stage = repository_stage(listing->txn, repository, &listing->pipeline);
     image.pipeline = listing->pipeline;
     place = place_of(listing, repository, image.stage, &image.digest);
     fixes = fix_search_open(&image);
-    json_array_foreach(listing->matches, i, match)
+    json_array_foreach(listing->rows, i, row)
     {
-        const struct scan_witness witness = {
-            json_member_bytes(match, "found_by"),
-            (uint64_t)json_integer_value(json_array_get(listing->known, i))};
-        const char *id = json_member_string(match, "vulnerability");
-        json_t *finding = json_copy(match);
+        json_t *finding;
 
+        if (size >= listing->share) {
+            note_coverage(listing, COVERAGE_INCOMPLETE);
+            break;
+        }
+        finding = json_copy(row);
         json_object_update(finding, place);
-        scan_exceptions_mark(listing->txn, exceptions, NULL, finding);
-        json_object_del(finding, "aliases");
-        json_object_set_new(finding, "mended_by",
-                            id == NULL || listing->fix_search_cost + fix_search_cost(fixes) >
-                                              FIX_SEARCH_COST_MAX
-                                ? json_null()
-                                : fix_search_json(fixes, id, &witness));
+        add_remedies(listing, i, fixes, exceptions, finding);
+        size += size_of(finding);
         json_array_append_new(list, finding);
     }
+    listing->size += size;
     listing->fix_search_cost += fix_search_cost(fixes);
     fix_search_close(fixes);
     json_decref(place);
     json_decref(exceptions);
 }
 
-/* The findings of the current image in each repository, as a new list. */
-static json_t *list_image(struct listing *listing)
-{
-    struct manifest_record manifest;
-    struct bytes repository;
-    json_t *list = json_array();
-    unsigned n = 0;
+/* --- rows ------------------------------------------------------------------------------------- */
 
-    listing->fix_search_cost = 0;
-    CONTENT_USER_FOR_EACH (repository, listing->txn, &listing->subject) {
-        if (is_wanted_in(listing, repository, &manifest)) {
-            add_findings(listing, repository, list);
-            if (++n == REPOSITORIES_MAX) {
-                break;
+/* Takes the row. Returns false if the repository has no room for another. */
+static bool add_row(struct listing *listing, json_t *row, const struct origin *origin, size_t *size)
+{
+    json_object_set_new(row, "found_by", json_of_text(origin->witness.signer));
+    *size += size_of(row);
+    json_array_append_new(listing->rows, row);
+    if (*size > listing->share) {
+        note_coverage(listing, COVERAGE_INCOMPLETE);
+    }
+    return *size <= listing->share;
+}
+
+/* A set of packages is a set of findings that all have the same ID. */
+static struct scan_finding any_finding_in(const struct scan_package *package)
+{
+    static const char id[] = "any";
+
+    return (struct scan_finding){.ids = {id, id + sizeof id}, .package = package};
+}
+
+static void put_package(json_t *set, const struct scan_package *package)
+{
+    const struct scan_finding finding = any_finding_in(package);
+
+    scan_set_put(set, &finding, SAME_VERSION, json_true());
+}
+
+static bool has_package(const json_t *set, const struct scan_package *package)
+{
+    const struct scan_finding finding = any_finding_in(package);
+
+    return scan_set_find(set, &finding, SAME_VERSION) != NULL;
+}
+
+/* The packages to which no finding of any report points. */
+static void add_sound_rows(struct listing *listing, size_t size)
+{
+    const struct origin *end = listing->origins + listing->n_origins;
+    json_t *seen = json_object();
+    bool has_room = true;
+
+    for (const struct origin *origin = listing->origins; origin < end; origin++) {
+        for (size_t i = 0; i < origin->selected->n_findings; i++) {
+            put_package(seen, origin->selected->findings[i].package);
+        }
+    }
+    for (const struct origin *origin = listing->origins; origin < end; origin++) {
+        for (size_t i = 0; i < origin->selected->n_packages && has_room; i++) {
+            const struct scan_package *package = &origin->selected->packages[i];
+
+            if (!has_package(seen, package)) {
+                put_package(seen, package);
+                has_room = add_row(listing, scan_package_json(package), origin, &size);
             }
         }
     }
-    return list;
+    json_decref(seen);
+}
+
+static void make_rows(struct listing *listing)
+{
+    struct finding_list *matches = &listing->matches;
+    size_t size = 0;
+
+    finding_list_sort(matches);
+    for (size_t i = 0; i < matches->n; i++) {
+        if (!add_row(listing, finding_list_json(matches, i),
+                     &listing->origins[finding_list_origin(matches, i)], &size)) {
+            return;
+        }
+    }
+    if (listing->query->is_for_installed) {
+        add_sound_rows(listing, size);
+    }
 }
 
 /* --- reports ---------------------------------------------------------------------------------- */
 
-static void note_coverage(struct listing *listing, enum coverage coverage)
-{
-    listing->coverage = coverage > listing->coverage ? coverage : listing->coverage;
-}
-
-static void add_match(struct listing *listing, json_t *match, const struct scan_witness *witness)
-{
-    json_t *copy = json_copy(match);
-
-    json_object_set_new(copy, "found_by", json_of_text(witness->signer));
-    json_array_append_new(listing->matches, copy);
-    json_array_append_new(listing->known, json_integer((json_int_t)witness->known_ms));
-}
-
-/* Every repository of the current image gets the same share of FINDINGS_MAX, so that all of them
- * are named. Few images have enough matches to need them counted. */
-static bool has_room(struct listing *listing)
-{
-    size_t n_matches = json_array_size(listing->matches), n = 0;
-    struct manifest_record manifest;
-    struct bytes repository;
-
-    if (n_matches < FINDINGS_MAX / REPOSITORIES_MAX) {
-        return true;
-    }
-    if (listing->share == 0) {
-        CONTENT_USER_FOR_EACH (repository, listing->txn, &listing->subject) {
-            if (is_wanted_in(listing, repository, &manifest) && ++n == REPOSITORIES_MAX) {
-                break;
-            }
-        }
-        listing->share = n > 1 ? FINDINGS_MAX / n : FINDINGS_MAX;
-    }
-    return n_matches < listing->share;
-}
-
-/* Add the matches of a report that no earlier one about the image had. The most severe come first.
- * found NULL: unreadable. */
-static void add_matches(struct listing *listing, const json_t *found,
-                        const struct scan_witness *witness)
-{
-    json_t *match;
-    size_t i;
-
-    note_coverage(listing, found == NULL ? COVERAGE_UNREADABLE : COVERAGE_NONE);
-    json_array_foreach(found, i, match)
-    {
-        if (!scan_match_is_new(listing->seen, match)) {
-            continue;
-        }
-        if (!has_room(listing)) {
-            note_coverage(listing, COVERAGE_INCOMPLETE);
-            return;
-        }
-        add_match(listing, match, witness);
-    }
-}
-
-/* text: the details or the summary of a report. result NULL: it is attached. */
+/* text: the summary of a report. */
 static enum coverage coverage_of(const struct scan_query *query, struct bytes text,
-                                 const struct kept_result *result)
+                                 bool is_of_registry)
 {
-    bool has_names = result != NULL && (result->names.algorithm != 0 || result->installed.size > 0);
-
-    return scan_text_has_gap(text, result != NULL) || (query->is_for_installed && !has_names) ||
-                   (query->package[0] != '\0' && scan_text_is_truncated(text))
+    return scan_text_has_gap(text, is_of_registry) || !scan_text_has_findings(text) ||
+                   (query->is_for_installed && !scan_text_lists_packages(text))
                ? COVERAGE_INCOMPLETE
                : COVERAGE_COMPLETE;
 }
 
-static void read_attached(struct listing *listing, const struct evidence_fact *fact)
+static struct scan_witness witness_of(struct bytes signer, struct bytes details,
+                                      const struct kept_result *result)
 {
-    json_t *details, *found;
+    json_t *summary = json_loadb((const char *)details.data, details.size, 0, NULL);
+    struct scan_witness witness = scan_witness_of_report(signer, summary, result);
 
-    if (!scan_query_may_match(listing->query, fact->details) &&
-        !scan_text_is_truncated(fact->details)) {
+    json_decref(summary);
+    return witness;
+}
+
+/* result NULL: the report is attached. */
+static void read_report(struct listing *listing, struct bytes signer, struct bytes details,
+                        const struct kept_result *result)
+{
+    const struct scan_report *selected;
+    struct scan_stored stored;
+
+    listing->has_report = true;
+    if (!scan_stored_of(details, result, &stored)) {
+        listing->is_too_large = true;
         return;
     }
-    details = json_loadb((const char *)fact->details.data, fact->details.size, 0, NULL);
-    found = json_array();
-    add_matches(listing, scan_query_match(listing->query, details, found) ? found : NULL,
-                &(struct scan_witness){fact->signer, image_scan_known_ms(details)});
-    json_decref(found);
-    json_decref(details);
+    selected = scan_reader_select(listing->search->reader, &stored, listing->query);
+    if (selected == NULL) {
+        note_coverage(listing, COVERAGE_UNREADABLE);
+        return;
+    }
+    listing->is_too_large = listing->is_too_large || selected->is_partial;
+    if (selected->n_packages > 0 &&
+        finding_list_add(&listing->matches, selected, "") == listing->n_origins) {
+        listing->origins = array_grow(listing->origins, listing->n_origins, &listing->origins_room,
+                                      sizeof *listing->origins);
+        listing->origins[listing->n_origins++] =
+            (struct origin){selected, witness_of(signer, details, result)};
+    }
 }
 
 static bool is_searched(struct catalog_txn *txn, const struct result_scope *scope, const void *data)
@@ -275,8 +343,7 @@ static bool is_searched(struct catalog_txn *txn, const struct result_scope *scop
            result_is_visible(listing->exchange, txn, scope, &listing->subject);
 }
 
-/* Visit the facts about the current image or its index. The index's findings are listed only when
- * the index itself is the current image. */
+/* Search the reports of a record, whether they count or not. They add nothing to the coverage. */
 static void visit_facts(void *data, const struct finding_place *place, struct bytes facts)
 {
     struct listing *listing = data;
@@ -295,13 +362,9 @@ static void visit_facts(void *data, const struct finding_place *place, struct by
             return;
         }
         /* Unsigned reports could come from anybody. */
-        if (fact.signer.size == 0 || !scan_text_is_report(fact.details) ||
-            !evidence_fact_holds(&fact, &place->subject, trust, listing->now_ms)) {
-            continue;
-        }
-        note_coverage(listing, coverage_of(listing->query, fact.details, NULL));
-        if (digest_equal(&place->subject, &listing->subject)) {
-            read_attached(listing, &fact);
+        if (fact.signer.size > 0 && scan_text_is_report(fact.details) &&
+            evidence_fact_holds(&fact, &place->subject, trust, listing->now_ms)) {
+            read_report(listing, fact.signer, fact.details, NULL);
         }
     }
 }
@@ -323,51 +386,53 @@ static void read_results(struct listing *listing)
     SCAN_FOR_EACH(row, listing->txn, &listing->subject)
     {
         if (row.has_result) {
-            json_t *found =
-                scan_reader_matches(listing->search->reader, &row.result, listing->query);
-
-            note_coverage(listing, coverage_of(listing->query, row.result.details, &row.result));
+            note_coverage(listing, coverage_of(listing->query, row.result.details, true));
             note_coverage(listing,
                           is_outdated(listing->txn, &row) ? COVERAGE_OUTDATED : COVERAGE_NONE);
-            add_matches(listing, found,
-                        &(struct scan_witness){row.scanner, row.result.database_ms});
-            json_decref(found);
+            read_report(listing, row.scanner, row.result.details, &row.result);
         }
     }
 }
 
-/* After all reports, since a version with a vulnerability needs no second entry. */
-static void read_installed(struct listing *listing)
+/* The report is about the current image or its index. The index's findings are listed only when the
+ * index itself is the current image. */
+static void visit_report(void *data, const struct image_report *report)
 {
-    struct scan_record row;
+    struct listing *listing = data;
 
-    SCAN_FOR_EACH(row, listing->txn, &listing->subject)
-    {
-        json_t *found, *match;
-        size_t i;
-
-        if (!row.has_result) {
-            continue;
-        }
-        found = scan_reader_installed(listing->search->reader, &row.result, listing->query);
-        note_coverage(listing, found == NULL ? COVERAGE_UNREADABLE : COVERAGE_NONE);
-        json_array_foreach(found, i, match)
-        {
-            if (json_is_true(json_object_get(match, "is_cut"))) {
-                note_coverage(listing, COVERAGE_INCOMPLETE);
-            }
-            if (!scan_has_version(listing->matches, match)) {
-                add_match(listing, match, &(struct scan_witness){row.scanner, 0});
-            }
-        }
-        json_decref(found);
+    note_coverage(listing, coverage_of(listing->query, report->details, false));
+    if (digest_equal(report->manifest->digest, &listing->subject)) {
+        read_report(listing, report->signer, report->details, NULL);
     }
+}
+
+/* Read the reports about the digest that count in the repository, as for `caisson scan show`.
+ * Returns false if that is not settled: it has no keys, or not all attachments are verified. */
+static bool read_attached(struct listing *listing, struct bytes repository,
+                          const struct digest *digest)
+{
+    const struct stage *stage = repository_stage(listing->txn, repository, &listing->pipeline);
+    const struct image_scan scan = {.txn = listing->txn,
+                                    .pipeline = listing->pipeline,
+                                    .repository = repository,
+                                    .now_ms = listing->now_ms};
+    struct scan_doubts doubts;
+
+    if (stage == NULL || listing->pipeline->trust == NULL) {
+        return false;
+    }
+    doubts = image_scan_visit_attached(&scan, digest, visit_report, listing);
+    listing->is_unverified = listing->is_unverified || doubts.is_unverified;
+    listing->is_refused = listing->is_refused || doubts.is_refused;
+    note_coverage(listing, doubts.is_too_much ? COVERAGE_INCOMPLETE : COVERAGE_NONE);
+    return !doubts.is_unverified && !doubts.is_too_much;
 }
 
 /* A report about an index covers its platforms. Only pipelines verify reports. If the budget is
  * used up, the image counts as not scanned. */
-static void read_indexes(struct listing *listing, struct bytes repository)
+static void read_indexes(struct listing *listing, const struct repositories *repositories)
 {
+    struct bytes repository = repositories->names[0];
     struct naming naming = {
         .digest = &listing->subject, .is_child = true, .left = listing->search->parents_left};
     struct manifest_record manifest;
@@ -379,7 +444,9 @@ static void read_indexes(struct listing *listing, struct bytes repository)
         return;
     }
     NAMING_FOR_EACH (index, manifest, listing->txn, repository, &naming) {
-        finding_visit(listing->txn, &index, listing->now_ms, visit_facts, listing);
+        for (size_t i = 0; i < repositories->n; i++) {
+            (void)read_attached(listing, repositories->names[i], &index);
+        }
         if (listing->coverage != COVERAGE_NONE) {
             break;
         }
@@ -389,61 +456,124 @@ static void read_indexes(struct listing *listing, struct bytes repository)
 
 /* --- one image -------------------------------------------------------------------------------- */
 
-/* The first repository in which the current image is wanted; empty: none. */
-static struct bytes first_repository(const struct listing *listing,
-                                     struct manifest_record *manifest)
+/* *manifest is the current image, if there is a repository. */
+static void find_repositories(const struct listing *listing, struct manifest_record *manifest,
+                              struct repositories *out)
 {
+    struct manifest_record other;
     struct bytes repository;
 
+    out->n = 0;
     CONTENT_USER_FOR_EACH (repository, listing->txn, &listing->subject) {
-        if (is_wanted_in(listing, repository, manifest)) {
-            return repository;
+        if (is_wanted_in(listing, repository, out->n == 0 ? manifest : &other)) {
+            out->names[out->n++] = repository;
+        }
+        if (out->n == REPOSITORIES_MAX) {
+            break;
         }
     }
-    return BYTES_NONE;
+}
+
+/* Add the rows of the current image in one repository. Returns false if no report is known there.
+ */
+static bool search_repository(struct listing *listing, struct bytes repository, json_t *found)
+{
+    listing->has_report = false;
+    read_results(listing);
+    /* A change of keys, or a copy outside of a pipeline, must not hide what was once reported. */
+    if (!read_attached(listing, repository, &listing->subject)) {
+        finding_visit(listing->txn, &listing->subject, listing->now_ms, visit_facts, listing);
+    }
+    if (listing->n_origins > 0 && !scan_reader_lacks(listing->search->reader)) {
+        make_rows(listing);
+        add_findings(listing, repository, found);
+    }
+    listing->n_origins = 0;
+    finding_list_release(&listing->matches);
+    json_array_clear(listing->rows);
+    return listing->has_report;
+}
+
+/* The rows of the current image, as a new list. Every repository gets the same share of the room,
+ * so that all of them are named. */
+static json_t *list_image(struct listing *listing, const struct repositories *repositories)
+{
+    json_t *found = json_array();
+    bool is_known_in_all = true;
+
+    listing->coverage = COVERAGE_NONE;
+    listing->is_unverified = listing->is_too_large = listing->is_refused = false;
+    listing->size = listing->fix_search_cost = 0;
+    listing->share = IMAGE_SIZE_MAX / repositories->n;
+    for (size_t i = 0; i < repositories->n; i++) {
+        is_known_in_all &= search_repository(listing, repositories->names[i], found);
+    }
+    /* The list then lacks an affected copy, or rests on reports that do not count. */
+    if (json_array_size(found) > 0 && (!is_known_in_all || listing->coverage == COVERAGE_NONE)) {
+        note_coverage(listing, COVERAGE_INCOMPLETE);
+    }
+    return found;
+}
+
+static bool has_unread_report(const struct listing *listing)
+{
+    return listing->is_unverified || listing->is_too_large || listing->is_refused;
+}
+
+static bool has_result(const struct listing *listing)
+{
+    struct scan_record row;
+
+    SCAN_FOR_EACH(row, listing->txn, &listing->subject)
+    {
+        if (row.has_result) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An index or a chart counts only if a report about it was not read. */
+static void count_image(struct listing *listing, const struct repositories *repositories,
+                        const struct manifest_record *manifest)
+{
+    struct findings_search *search = listing->search;
+    bool is_image = manifest_is_runnable(manifest) || has_result(listing);
+
+    if (is_image && listing->coverage == COVERAGE_NONE) {
+        read_indexes(listing, repositories);
+    }
+    if (!is_image && listing->coverage == COVERAGE_NONE) {
+        search->images[COVERAGE_NONE] +=
+            image_scan_absent(listing->txn, repositories->names[0], manifest, NULL);
+    }
+    note_coverage(listing, has_unread_report(listing) ? COVERAGE_INCOMPLETE : COVERAGE_NONE);
+    search->images[listing->coverage] += is_image || has_unread_report(listing) ||
+                                         listing->coverage == COVERAGE_UNREADABLE;
+    search->n_unverified += listing->is_unverified;
+    search->n_too_large += listing->is_too_large;
 }
 
 /* List and count the current image. False: blobs must be loaded first, and nothing was added. */
 static bool search_image(struct listing *listing)
 {
     struct findings_search *search = listing->search;
+    struct repositories repositories;
     struct manifest_record manifest;
-    struct bytes repository = first_repository(listing, &manifest);
-    json_t *found = NULL;
-    bool is_image;
+    json_t *found;
 
-    if (repository.size == 0) {
+    find_repositories(listing, &manifest, &repositories);
+    if (repositories.n == 0) {
         return true;
     }
-    listing->coverage = COVERAGE_NONE;
-    listing->share = 0;
-    json_array_clear(listing->matches);
-    json_array_clear(listing->known);
-    json_object_clear(listing->seen);
-    read_results(listing);
-    is_image = listing->coverage != COVERAGE_NONE || manifest_is_runnable(&manifest);
-    finding_visit(listing->txn, &listing->subject, listing->now_ms, visit_facts, listing);
-    if (listing->query->is_for_installed) {
-        read_installed(listing);
+    found = list_image(listing, &repositories);
+    if (!scan_reader_lacks(search->reader)) {
+        count_image(listing, &repositories, &manifest);
+        json_array_extend(search->list, found);
+        search->size += listing->size;
     }
-    if (json_array_size(listing->matches) > 0 && !scan_reader_lacks(search->reader)) {
-        found = list_image(listing);
-    }
-    if (scan_reader_lacks(search->reader)) {
-        json_decref(found);
-        return false;
-    }
-    if (is_image && listing->coverage == COVERAGE_NONE) {
-        read_indexes(listing, repository);
-    }
-    search->images[listing->coverage] += is_image || listing->coverage == COVERAGE_UNREADABLE;
-    if (!is_image && listing->coverage == COVERAGE_NONE) {
-        search->images[COVERAGE_NONE] +=
-            image_scan_absent(listing->txn, repository, &manifest, NULL);
-    }
-    json_array_extend(search->list, found);
     json_decref(found);
-    return true;
+    return !scan_reader_lacks(search->reader);
 }
 
 /* Returns false if the step ends at this image. */
@@ -452,7 +582,8 @@ static bool search_next(struct listing *listing, const struct digest *digest)
     struct findings_search *search = listing->search;
 
     listing->subject = *digest;
-    if (json_array_size(search->list) >= search->query.n || !search_image(listing)) {
+    if (json_array_size(search->list) >= search->query.n || search->size >= PAGE_SIZE_MAX ||
+        !search_image(listing)) {
         return false;
     }
     search->query.after = *digest;
@@ -489,8 +620,8 @@ static bool search_images(struct listing *listing)
 
 static int compare_findings(const void *left, const void *right)
 {
-    static const char *const keys[] = {"repository", "digest", "vulnerability", "package",
-                                       "version"};
+    static const char *const keys[] = {"repository", "digest",  "vulnerability",
+                                       "package",    "version", "purl"};
     const json_t *a = *(json_t *const *)left, *b = *(json_t *const *)right;
     int order = (int)(json_member_int(a, "rank", 0) - json_member_int(b, "rank", 0));
 
@@ -523,9 +654,7 @@ bool findings_step(struct api_call *call)
                               .query = &search->query.scan,
                               .txn = call->txn,
                               .now_ms = agreed_time_ms(call->worker),
-                              .matches = json_array(),
-                              .known = json_array(),
-                              .seen = json_object()};
+                              .rows = json_array()};
     bool is_ready;
 
     if (search->reader == NULL) {
@@ -539,9 +668,8 @@ bool findings_step(struct api_call *call)
         search->query.after = (struct digest){};
     }
     is_ready = !scan_reader_lacks(search->reader);
-    json_decref(listing.matches);
-    json_decref(listing.known);
-    json_decref(listing.seen);
+    json_decref(listing.rows);
+    free(listing.origins);
     pipeline_release(listing.pipeline);
     if (is_ready) {
         findings_sort(search->list);
@@ -553,12 +681,14 @@ bool findings_step(struct api_call *call)
 
 json_t *findings_coverage_json(const struct findings_search *search)
 {
-    return json_pack("{s:I, s:I, s:I, s:I, s:I}", "complete",
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "complete",
                      (json_int_t)search->images[COVERAGE_COMPLETE], "outdated",
                      (json_int_t)search->images[COVERAGE_OUTDATED], "incomplete",
                      (json_int_t)search->images[COVERAGE_INCOMPLETE], "unreadable",
                      (json_int_t)search->images[COVERAGE_UNREADABLE], "not_scanned",
-                     (json_int_t)search->images[COVERAGE_NONE]);
+                     (json_int_t)search->images[COVERAGE_NONE], "unverified",
+                     (json_int_t)search->n_unverified, "too_large",
+                     (json_int_t)search->n_too_large);
 }
 
 void findings_release_search(void *state)

@@ -40,13 +40,15 @@ struct findings_search {
     json_t *list; /* In repositories that the caller may pull from. */
     /* Private. */
     uint64_t images[COVERAGE_UNREADABLE + 1];
+    uint64_t n_unverified, n_too_large; /* Among the incomplete and unreadable images. */
+    size_t size;                        /* About the bytes of the list. */
     uint64_t deadline_ms;
     unsigned indexes_left, parents_left; /* Two budgets of INDEXES_EXAMINED_MAX. */
 };
 
 /* In a long view, with the search as its state and the query set: take the next step. False: the
  * view must return OK, and will be called again. True: the list is ready, the most urgent first. It
- * ends early after query.n findings, or a few seconds. */
+ * ends early after query.n findings, a megabyte, or a few seconds. */
 [[nodiscard]] bool findings_step(struct api_call *call);
 /* The schema SearchCoverage of docs/openapi.yaml, for the images that the search has passed. The
  * caller owns it. */

@@ -10,6 +10,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
+#include "promotion/releases/withdrawals.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/manifests.h"
@@ -151,6 +152,14 @@ void fix_search_close(struct fix_search *search)
     free(search);
 }
 
+static bool is_withdrawn(struct catalog_txn *txn, struct bytes repository,
+                         const struct digest *digest)
+{
+    struct withdrawal withdrawal = withdrawal_find(txn, repository, digest);
+
+    return withdrawal_is_in_force(&withdrawal);
+}
+
 json_t *fix_search_json(struct fix_search *search, const char *id,
                         const struct scan_witness *witness)
 {
@@ -166,7 +175,9 @@ json_t *fix_search_json(struct fix_search *search, const char *id,
 
         scan.repository = json_member_bytes(release, "repository");
         if (digest_parse(json_member_bytes(release, "digest"), &digest) == OK &&
-            image_scan_lacks(&scan, &digest, id, witness)) {
+            image_scan_lacks(&scan, &digest, id, witness) &&
+            !is_withdrawn(scan.txn, scan.repository, &digest) &&
+            !is_withdrawn(scan.txn, search->image.in.repository, &digest)) {
             found = release;
         }
     }

@@ -11,7 +11,8 @@
 /* Which release fixes a vulnerability of an image: the first later one that is known to be without
  * it. It is looked for among the newest images of the same repository, then among those of each
  * earlier stage, as far as the caller may pull them. Later means a higher version of the same
- * variant or, without versions, a later arrival. */
+ * variant or, without versions, a later arrival. A release does not count if it is withdrawn in its
+ * repository or in the image's. */
 
 struct fix_search;
 struct pipeline;

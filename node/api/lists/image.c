@@ -44,6 +44,7 @@ struct request {
     struct digest digest;       /* The digest of the first image. */
     struct scan_reader *reader; /* NULL: its vulnerabilities were not asked for. */
     struct buffer text;         /* The answer with vulnerabilities. */
+    bool is_stale;              /* It asks for a page of other reports. */
 };
 
 static void request_free(void *data)
@@ -179,9 +180,14 @@ static void add_vulnerabilities(struct exchange *exchange)
                               .source = scan_reader_source(request->reader),
                               .now_ms = agreed_time_ms(exchange_worker(exchange)),
                               .has_list = query_is(exchange, "vulnerabilities", "list"),
+                              .doubts_unverified = true,
+                              .is_paged = true,
                               .has_advisories = query_is(exchange, "advisories", "true")};
     struct pipeline *pipeline = NULL;
 
+    if (!exchange_query(exchange, "last", 0, &scan.last)) {
+        scan.last = BYTES_NONE;
+    }
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     (void)repository_stage(&txn, scan.repository, &pipeline);
     scan.pipeline = pipeline;
@@ -189,7 +195,11 @@ static void add_vulnerabilities(struct exchange *exchange)
                         image_scan_json(&scan, &request->digest));
     pipeline_release(pipeline);
     catalog_read_end(&txn);
-    if (!scan_reader_lacks(request->reader)) {
+    request->is_stale = scan.is_stale;
+    if (scan_reader_lacks(request->reader)) {
+        /* The loop would otherwise free these rows if the client leaves. */
+        json_object_del(request->images[0].document, "vulnerabilities");
+    } else {
         response_write_json(exchange, take_document(request), &request->text);
         scan_reader_forget(request->reader);
         memory_give_back(request->text.size * TREE_PER_BYTE);
@@ -205,6 +215,14 @@ static void vulnerabilities_done(struct exchange *exchange)
     if (scan_reader_lacks(request->reader)) {
         exchange_hold(exchange);
         scan_reader_load(request->reader, start_vulnerabilities, request);
+    } else if (request->is_stale) {
+        struct reason why;
+
+        exchange_fail(exchange,
+                      fail(&why, ERROR_INVALID,
+                           "last is not a position in the image's present findings, which may have "
+                           "changed since the previous page: try again from the start"),
+                      &why);
     } else {
         exchange_answer_json_text(exchange, 200, &request->text);
     }

@@ -19,7 +19,7 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/releases/rollback_choice.h"
+#include "promotion/releases/rollback_preview.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"

@@ -7,8 +7,8 @@
 #include "node/api/operation.h"
 #include "node/http/background.h"
 #include "node/http/exchange.h"
-#include "promotion/evidence/scan_blobs.h"
 #include "promotion/record/image_walk.h"
+#include "promotion/reports/scan_report.h"
 #include "store/catalog/scans/scans.h"
 
 constexpr int CHOICES_MAX = 300; /* Bytes of names in a message. */
@@ -139,7 +139,7 @@ static void load_list(struct api_call *call)
                                            .is_needed = is_needed,
                                            .run = take_list,
                                            .done = loaded_cb};
-    background_read_start(call->worker, &state->read, &state->list, SCAN_BLOB_MAX);
+    background_read_start(call->worker, &state->read, &state->list, SCAN_REPORT_MAX);
 }
 
 enum error sbom_get(struct api_call *call)

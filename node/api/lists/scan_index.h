@@ -1,21 +1,19 @@
 #ifndef NODE_API_LISTS_SCAN_INDEX_H
 #define NODE_API_LISTS_SCAN_INDEX_H
 
-#include "base/bytes.h"
 #include "base/digest.h"
 #include "promotion/record/scan_search.h"
 
-/* Remembers which words the blobs of scan results have (promotion/evidence/scan_blobs.h), so that a
- * search reads only those that may match. A blob never changes, so no entry gets stale. The
- * index is a cache (base/cache.h) that all threads share, and it starts empty. */
+/* Remembers which IDs and packages reports have, so that a search loads only those that may match.
+ * A report never changes, so no entry gets stale. The index is a cache (base/cache.h) that all
+ * threads share, and it starts empty. */
 
-/* Index a blob, unless it is known or there is no room. This reads all of it, so do not call it on
- * an event loop. */
-void scan_index_add(const struct digest *blob, struct bytes content);
+/* Index a report, unless it is known or partial, or there is no room. The time grows with the
+ * report. digest: as in struct scan_stored (promotion/scans/image_scan.h). */
+void scan_index_add(const struct digest *digest, const struct scan_report *report);
 
-/* SCAN_ABSENT is certain. SCAN_PRESENT only says that the blob has all words of the query, each
- * with a chance of about one in a million for a mistake, and a much higher one for a part of a
- * name. SCAN_UNKNOWN: read the blob. */
-enum scan_presence scan_index_find(const struct digest *blob, const struct scan_query *query);
+/* SCAN_ABSENT is certain. For an ID alone, SCAN_PRESENT is a mistake about once in a million times.
+ * For a package, it only says that the report has a similar name. SCAN_UNKNOWN: read the report. */
+enum scan_presence scan_index_find(const struct digest *digest, const struct scan_query *query);
 
 #endif

@@ -5,49 +5,49 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
-#include "base/json_span.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "node/api/lists/scan_index.h"
-#include "node/api/lists/scan_parse.h"
 #include "node/api/operation.h"
 #include "node/content/background_read.h"
 #include "node/content/memory_claim.h"
 #include "node/core/worker.h"
 #include "node/http/background.h"
 #include "node/http/exchange.h"
-#include "promotion/evidence/scan_blobs.h"
-#include "promotion/evidence/severity.h"
-#include "promotion/record/image_walk.h"
-#include "store/catalog/scans/scans.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/reports/severity.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Parsed findings take several times the size of their blob. All readers of a node together keep
- * KEPT_MAX bytes of them without a claim. One that needs more waits for a claim of its own, and
- * holds it until it forgets its answers. */
+/* All readers of a node together keep KEPT_MAX bytes of open reports without a claim. One that
+ * needs more waits for a claim of its own, and holds it until it forgets its answers. */
 constexpr size_t KEPT_MAX = 24 * 1024 * 1024;
 constexpr size_t CLAIMED_MAX = 288 * 1024 * 1024;
 /* Each blob of a member that hangs takes a timeout. After this time, a request loads no more. */
 constexpr unsigned PATIENCE_MS = 20000;
-constexpr unsigned KEY_MAX = DIGEST_TEXT_MAX + 2 * SCAN_QUERY_MAX + 16;
-/* Blobs that are read ahead are parsed in the view, which may run on the loop, so they must be
+constexpr unsigned KEY_MAX = DIGEST_TEXT_MAX + sizeof(struct scan_query) + 16;
+/* The largest blob that a view on a background thread reads without a claim of memory. */
+constexpr size_t AT_ONCE_MAX = 1024 * 1024;
+/* The JSON values in a blob of the former form, which is opened as a tree. */
+constexpr size_t FORMER_VALUES = 1000000;
+/* Blobs that are read ahead are opened in the view, which may run on the loop, so they must be
  * small. In bytes. */
-constexpr size_t AHEAD_BLOB_MAX = 64 * 1024;
-constexpr size_t AHEAD_MAX = 1024 * 1024;
-constexpr unsigned AHEAD_FINDINGS = 1000; /* A result with more is not expected to be that small. */
+constexpr size_t AHEAD_BLOB_MAX = 256 * 1024;
+constexpr size_t AHEAD_MAX = 4 * 1024 * 1024;
+constexpr unsigned AHEAD_FINDINGS = 1000; /* A report with more is not expected to be that small. */
 constexpr unsigned AHEAD_MS = 50; /* After this time, the others are left out: a member may hang. */
 constexpr unsigned AHEAD_LANES = 2; /* Concurrent reads. */
 
-enum part { PART_ALL, PART_MATCHES, PART_INSTALLED };
-
 struct question {
-    struct digest blob;
-    enum part part;
-    struct scan_query query; /* Empty for PART_ALL. */
+    struct digest digest;
+    bool is_former;
+    struct buffer text; /* Empty: the report is a blob. */
+    bool is_whole;      /* Otherwise, it asks for what the query selects. */
+    struct scan_query query;
 };
 
 struct lane {
@@ -73,11 +73,13 @@ struct scan_reader {
     struct worker *worker;
     const struct exchange *exchange; /* NULL if it reads for the node itself. */
     uint64_t deadline_ms;
-    json_t *answers; /* By key_of(); null: the blob could not be read. */
-    size_t kept;     /* Its share of kept_bytes. */
+    json_t *answers; /* By key_of(), an index into reports; null: it could not be read. */
+    struct scan_report **reports;
+    size_t n_reports, reports_room;
+    size_t kept; /* Its share of kept_bytes. */
     struct memory_claim claim;
     size_t claimed;   /* The bytes of the claim that are in use. */
-    bool needs_claim; /* The last blob was not parsed, because the reader had no room. */
+    bool needs_claim; /* The last blob was not kept, because the reader had no room. */
     /* The open questions, at most one for each blob, since the index may then answer the others. */
     struct question *questions;
     size_t n_questions, next;
@@ -85,7 +87,7 @@ struct scan_reader {
     struct read_ahead ahead;
     /* The question that is being answered. */
     struct background_read read;
-    json_t *answer;
+    struct scan_report *answer;
     struct task pause;
     void (*cb)(void *data);
     void *data;
@@ -95,21 +97,19 @@ static atomic_size_t kept_bytes;
 
 /* --- questions -------------------------------------------------------------------------------- */
 
-static void key_of(const struct question *question, char key[KEY_MAX])
+/* query NULL: the whole report. */
+static void key_of(const struct digest *digest, const struct scan_query *query, char key[KEY_MAX])
 {
-    char digest[DIGEST_TEXT_MAX];
-
-    digest_format(&question->blob, digest);
-    snprintf(key, KEY_MAX, "%s %d%d%d %s\n%s", digest, (int)question->part,
-             (int)question->query.is_for_installed, (int)question->query.is_part,
-             question->query.id, question->query.package);
+    digest_format(digest, key);
+    if (query != NULL) {
+        snprintf(key + strlen(key), KEY_MAX - DIGEST_TEXT_MAX, " %d%d %s\n%s",
+                 (int)query->is_for_installed, (int)query->is_part, query->id, query->package);
+    }
 }
 
-/* Returns false if there is no room for the tree of the text. */
-static bool reserve(struct scan_reader *reader, struct bytes text)
+/* Returns false if there is no room for that many bytes. */
+static bool reserve(struct scan_reader *reader, size_t size)
 {
-    size_t size = json_tree_size(text);
-
     if (reader->read.is_claimed) {
         bool fits = reader->claimed + size <= CLAIMED_MAX;
 
@@ -126,6 +126,9 @@ static bool reserve(struct scan_reader *reader, struct bytes text)
 
 static void drop_answers(struct scan_reader *reader)
 {
+    while (reader->n_reports > 0) {
+        scan_report_close(reader->reports[--reader->n_reports]);
+    }
     json_object_clear(reader->answers);
     atomic_fetch_sub(&kept_bytes, reader->kept);
     memory_claim_end(&reader->claim);
@@ -133,103 +136,140 @@ static void drop_answers(struct scan_reader *reader)
     reader->read.is_claimed = false;
 }
 
-static json_t *matches_in(struct bytes text, const struct scan_query *query)
+/* Sets *out to the answer, or to NULL if the text is unreadable. Returns false if the reader has no
+ * room for it. */
+static bool answer_from(struct scan_reader *reader, const struct digest *digest, struct bytes text,
+                        const struct scan_query *query, struct scan_report **out)
 {
-    json_t *details, *list = json_array();
+    struct scan_report *report = scan_report_open(text);
 
-    if (!scan_query_may_match(query, text) && !scan_text_is_truncated(text)) {
-        return list;
+    *out = report;
+    if (report == NULL) {
+        return true;
     }
-    details = scan_parse(text);
-    if (details == NULL || !scan_query_match(query, details, list)) {
-        json_decref(list);
-        list = NULL;
+    if (query != NULL) {
+        scan_index_add(digest, report);
+        *out = scan_query_select(query, report);
+        scan_report_close(report);
     }
-    json_decref(details);
-    return list;
+    if (!reserve(reader, (*out)->size)) {
+        scan_report_close(*out);
+        *out = NULL;
+        return false;
+    }
+    return true;
 }
 
-static json_t *installed_in(struct bytes text, const struct scan_query *query)
+/* The reader takes the answer, which may be NULL. */
+static void keep_answer(struct scan_reader *reader, const char *key, struct scan_report *answer)
 {
-    json_t *list = json_array();
-
-    scan_query_match_installed(query, text, list);
-    return list;
+    /* A query need not be UTF-8. */
+    json_object_set_new_nocheck(reader->answers, key,
+                                answer != NULL ? json_integer((json_int_t)reader->n_reports)
+                                               : json_null());
+    if (answer != NULL) {
+        reader->reports = array_grow(reader->reports, reader->n_reports, &reader->reports_room,
+                                     sizeof(struct scan_report *));
+        reader->reports[reader->n_reports++] = answer;
+    }
 }
 
-/* NULL: the text is unreadable. */
-static json_t *answer_from(struct bytes text, const struct question *question)
+/* Handing a report to a thread and running the view again takes longer than opening a usual one.
+ * Returns false if it needs a load. */
+static bool answer_at_once(struct scan_reader *reader, const struct scan_stored *stored,
+                           const struct scan_query *query, struct scan_report **out)
 {
-    return question->part == PART_MATCHES     ? matches_in(text, &question->query)
-           : question->part == PART_INSTALLED ? installed_in(text, &question->query)
-                                              : scan_parse(text);
-}
-
-/* The answer is borrowed from the reader. */
-static json_t *ask(struct scan_reader *reader, const struct question *question)
-{
-    char key[KEY_MAX], blob[DIGEST_TEXT_MAX];
+    char blob[DIGEST_TEXT_MAX];
+    struct buffer local = {};
     struct bytes text;
-    json_t *answer;
+    bool is_answered;
 
-    key_of(question, key);
-    answer = json_object_get(reader->answers, key);
-    digest_format(&question->blob, blob);
-    text = json_member_bytes(reader->ahead.texts, blob);
-    if (answer == NULL && text.size > 0 && (question->part != PART_ALL || reserve(reader, text))) {
-        answer = answer_from(text, question);
-        json_object_set_new_nocheck(reader->answers, key, answer != NULL ? answer : json_null());
-    } else if (answer == NULL && json_object_get(reader->asked, blob) == NULL) {
-        json_object_set_new(reader->asked, blob, json_true());
-        reader->questions =
-            memory_resize_array(reader->questions, reader->n_questions + 1, sizeof *question);
-        reader->questions[reader->n_questions++] = *question;
+    digest_format(&stored->digest, blob);
+    text = stored->text.size > 0 ? stored->text : json_member_bytes(reader->ahead.texts, blob);
+    if (!background_is_this_thread()) {
+        text = stored->is_former ? BYTES_NONE : text; /* That form is slow to open. */
+    } else if (text.size == 0 && json_object_get(reader->asked, blob) == NULL &&
+               background_read_local(reader->worker, &stored->digest, AT_ONCE_MAX, &local)) {
+        text = buffer_view(&local);
     }
-    return json_is_null(answer) ? NULL : answer;
+    is_answered = text.size > 0 && answer_from(reader, &stored->digest, text, query, out);
+    buffer_release(&local);
+    return is_answered;
 }
 
-static json_t *search_blob(struct scan_reader *reader, const struct digest *blob, enum part part,
-                           const struct scan_query *query)
+static void add_question(struct scan_reader *reader, const struct scan_stored *stored,
+                         const struct scan_query *query)
 {
-    return scan_index_find(blob, query) == SCAN_ABSENT
-               ? json_array()
-               : json_incref(ask(reader, &(struct question){*blob, part, *query}));
+    char blob[DIGEST_TEXT_MAX];
+    struct question *question;
+
+    digest_format(&stored->digest, blob);
+    if (json_object_get(reader->asked, blob) != NULL) {
+        return;
+    }
+    json_object_set_new(reader->asked, blob, json_true());
+    reader->questions =
+        memory_resize_array(reader->questions, reader->n_questions + 1, sizeof *question);
+    question = &reader->questions[reader->n_questions++];
+    *question = (struct question){.digest = stored->digest,
+                                  .is_former = stored->is_former,
+                                  .is_whole = query == NULL,
+                                  .query = query != NULL ? *query : (struct scan_query){}};
+    buffer_init(&question->text, SCAN_REPORT_MAX);
+    buffer_append(&question->text, stored->text);
 }
 
-json_t *scan_reader_matches(struct scan_reader *reader, const struct kept_result *result,
-                            const struct scan_query *query)
+/* query NULL: the whole report. The answer is borrowed from the reader. */
+static const struct scan_report *ask(struct scan_reader *reader, const struct scan_stored *stored,
+                                     const struct scan_query *query)
 {
-    return result->findings.algorithm == 0
-               ? matches_in(result->details, query)
-               : search_blob(reader, &result->findings, PART_MATCHES, query);
+    struct scan_report *answer = NULL;
+    const json_t *known;
+    char key[KEY_MAX];
+
+    key_of(&stored->digest, query, key);
+    known = json_object_get(reader->answers, key);
+    if (known != NULL) {
+        return json_is_null(known) ? NULL : reader->reports[json_integer_value(known)];
+    }
+    if (answer_at_once(reader, stored, query, &answer)) {
+        keep_answer(reader, key, answer);
+    } else {
+        add_question(reader, stored, query);
+    }
+    return answer;
 }
 
-json_t *scan_reader_installed(struct scan_reader *reader, const struct kept_result *result,
-                              const struct scan_query *query)
+const struct scan_report *scan_reader_select(struct scan_reader *reader,
+                                             const struct scan_stored *stored,
+                                             const struct scan_query *query)
 {
-    return result->names.algorithm == 0
-               ? installed_in(result->installed, query)
-               : search_blob(reader, &result->names, PART_INSTALLED, query);
+    static const struct scan_report nothing;
+
+    return scan_index_find(&stored->digest, query) == SCAN_ABSENT ? &nothing
+                                                                  : ask(reader, stored, query);
 }
 
-static const json_t *source_findings(struct scan_source *source, const struct digest *blob)
+static const struct scan_report *source_report(struct scan_source *source,
+                                               const struct scan_stored *stored)
 {
-    return ask(container_of(source, struct scan_reader, source),
-               &(struct question){.blob = *blob, .part = PART_ALL});
+    return ask(container_of(source, struct scan_reader, source), stored, NULL);
 }
 
-static enum scan_presence source_find(struct scan_source *source, const struct digest *blob,
+static enum scan_presence source_find(struct scan_source *source, const struct scan_stored *stored,
                                       const struct scan_query *query)
 {
-    enum scan_presence presence = scan_index_find(blob, query);
-    const json_t *list;
+    enum scan_presence presence = scan_index_find(&stored->digest, query);
+    const struct scan_report *found;
 
     if (presence != SCAN_UNKNOWN) {
         return presence;
     }
-    list = ask(container_of(source, struct scan_reader, source),
-               &(struct question){*blob, PART_MATCHES, *query});
-    return list == NULL ? SCAN_UNKNOWN : json_array_size(list) > 0 ? SCAN_PRESENT : SCAN_ABSENT;
+    found = ask(container_of(source, struct scan_reader, source), stored, query);
+    if (found != NULL && found->n_findings > 0) {
+        return SCAN_PRESENT;
+    }
+    return found == NULL || found->is_partial ? SCAN_UNKNOWN : SCAN_ABSENT;
 }
 
 bool scan_reader_lacks(const struct scan_reader *reader)
@@ -255,29 +295,30 @@ bool scan_reader_has_all(const struct scan_reader *reader)
 
 static void load_next(struct scan_reader *reader);
 
-static void parse_run(struct background_read *read, struct buffer *content)
+static const struct scan_query *query_of(const struct question *question)
+{
+    return question->is_whole ? NULL : &question->query;
+}
+
+static void open_run(struct background_read *read, struct buffer *content)
 {
     struct scan_reader *reader = read->data;
     const struct question *question = &reader->questions[reader->next];
-    struct bytes text = buffer_view(content);
 
-    if (question->part != PART_ALL || reserve(reader, text)) {
-        scan_index_add(&question->blob, text);
-        reader->answer = answer_from(text, question);
-    } else {
-        reader->needs_claim = !reader->read.is_claimed;
-    }
+    reader->needs_claim = !answer_from(reader, &question->digest, buffer_view(content),
+                                       query_of(question), &reader->answer) &&
+                          !reader->read.is_claimed;
 }
 
-static void keep_answer(struct scan_reader *reader)
+static void end_question(struct scan_reader *reader)
 {
+    struct question *question = &reader->questions[reader->next++];
     char key[KEY_MAX];
 
-    key_of(&reader->questions[reader->next++], key);
-    /* A query need not be UTF-8. */
-    json_object_set_new_nocheck(reader->answers, key,
-                                reader->answer != NULL ? reader->answer : json_null());
+    key_of(&question->digest, query_of(question), key);
+    keep_answer(reader, key, reader->answer);
     reader->answer = NULL;
+    buffer_release(&question->text);
 }
 
 static void claimed_cb(void *data)
@@ -289,7 +330,7 @@ static void claimed_cb(void *data)
     load_next(reader);
 }
 
-static void parsed_cb(struct background_read *read, enum error error)
+static void opened_cb(struct background_read *read, enum error error)
 {
     struct scan_reader *reader = read->data;
 
@@ -300,7 +341,7 @@ static void parsed_cb(struct background_read *read, enum error error)
                            reader);
         return;
     }
-    keep_answer(reader);
+    end_question(reader);
     load_next(reader);
 }
 
@@ -322,14 +363,28 @@ static bool has_given_up(const struct scan_reader *reader)
            (reader->exchange != NULL && exchange_is_gone(reader->exchange));
 }
 
+static void start_read(struct scan_reader *reader, const struct question *question)
+{
+    struct buffer text;
+
+    reader->read.n_values = question->is_former ? FORMER_VALUES : 0;
+    if (question->text.size == 0) {
+        background_read_start(reader->worker, &reader->read, &question->digest, SCAN_REPORT_MAX);
+        return;
+    }
+    buffer_init(&text, SCAN_REPORT_MAX); /* A copy, since a claim makes the read start again. */
+    buffer_append(&text, buffer_view(&question->text));
+    background_read_text(reader->worker, &reader->read, &text);
+    buffer_release(&text);
+}
+
 static void load_next(struct scan_reader *reader)
 {
     while (reader->next < reader->n_questions && has_given_up(reader)) {
-        keep_answer(reader);
+        end_question(reader);
     }
     if (reader->next < reader->n_questions) {
-        background_read_start(reader->worker, &reader->read, &reader->questions[reader->next].blob,
-                              SCAN_BLOB_MAX);
+        start_read(reader, &reader->questions[reader->next]);
         return;
     }
     reader->next = reader->n_questions = 0;
@@ -341,46 +396,32 @@ static void load_next(struct scan_reader *reader)
 
 struct hint {
     struct read_ahead *ahead;
-    struct catalog_txn *txn;
     size_t n_worst;
 };
 
-static bool is_worth_reading(const struct kept_result *result, size_t n_worst)
-{
-    json_t *summary = scan_parse(result->details);
-    size_t n_wanted = 0, n = 0;
-
-    for (size_t i = 0; i < SEVERITIES; i++) {
-        n += scan_count(summary, i);
-        n_wanted = i < n_worst ? n : n_wanted;
-    }
-    json_decref(summary);
-    return n <= AHEAD_FINDINGS && (n_worst == 0 || n_wanted > 0);
-}
-
-static void expect_results(void *data, const struct image_manifest *manifest)
+static void expect_report(void *data, const struct image_report *report)
 {
     const struct hint *hint = data;
     char key[DIGEST_TEXT_MAX];
-    struct scan_record row;
+    size_t n_wanted = 0, n = 0;
 
-    SCAN_FOR_EACH(row, hint->txn, manifest->digest)
-    {
-        if (row.has_result && row.result.findings.algorithm != 0 &&
-            is_worth_reading(&row.result, hint->n_worst)) {
-            digest_format(&row.result.findings, key);
-            json_object_set_new(hint->ahead->expected, key, json_true());
-        }
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        n += scan_summary_total(report->summary, i);
+        n_wanted = hint->n_worst == 0 || i < hint->n_worst ? n : n_wanted;
+    }
+    if (report->has_findings && report->stored.text.size == 0 && n_wanted > 0 &&
+        n <= AHEAD_FINDINGS) {
+        digest_format(&report->stored.digest, key);
+        json_object_set_new(hint->ahead->expected, key, json_true());
     }
 }
 
-void scan_reader_expect(struct scan_reader *reader, struct catalog_txn *txn,
-                        struct bytes repository, const struct digest *root, size_t n_worst)
+void scan_reader_expect(struct scan_reader *reader, struct image_scan *scan,
+                        const struct digest *root, size_t n_worst)
 {
     json_object_clear(reader->ahead.texts);
     reader->ahead.size = 0;
-    (void)image_walk(txn, repository, root, expect_results,
-                     &(struct hint){&reader->ahead, txn, n_worst});
+    (void)image_scan_visit(scan, root, expect_report, &(struct hint){&reader->ahead, n_worst});
 }
 
 static void read_next(struct lane *lane);
@@ -500,7 +541,7 @@ struct scan_reader *scan_reader_open(struct worker *worker)
 {
     struct scan_reader *reader = memory_zero(sizeof *reader);
 
-    reader->source = (struct scan_source){source_findings, source_find};
+    reader->source = (struct scan_source){source_report, source_find};
     reader->worker = worker;
     reader->deadline_ms = clock_monotonic_ms() + PATIENCE_MS;
     reader->answers = json_object();
@@ -511,10 +552,9 @@ struct scan_reader *scan_reader_open(struct worker *worker)
     reader->read = (struct background_read){.data = reader,
                                             .client = BACKGROUND_NODE,
                                             .is_required = true,
-                                            .growth = 1,
-                                            .n_values = SCAN_BLOB_VALUES,
-                                            .run = parse_run,
-                                            .done = parsed_cb};
+                                            .growth = SCAN_REPORT_GROWTH,
+                                            .run = open_run,
+                                            .done = opened_cb};
     return reader;
 }
 
@@ -539,7 +579,11 @@ void scan_reader_close(struct scan_reader *reader)
         json_decref(reader->asked);
         json_decref(reader->ahead.expected);
         json_decref(reader->ahead.texts);
+        for (size_t i = reader->next; i < reader->n_questions; i++) {
+            buffer_release(&reader->questions[i].text);
+        }
         free(reader->questions);
+        free(reader->reports);
         free(reader);
     }
 }

@@ -7,22 +7,22 @@
 
 #include <jansson.h>
 
-/* Gives one request the findings and package names of scan results, which are blobs. A view cannot
+/* Gives one request the reports of scanners, attached or not, which are blobs. A view cannot
  * wait, so it runs more than once:
  *
  *   the view asks, and the reader notes what it lacks --> scan_reader_lacks()? --no--> answer
  *        ^                                                        | yes
- *        `-- scan_reader_load(): load and parse each blob on a background thread
+ *        `-- scan_reader_load(): load and open each blob on a background thread
+ *
+ * On a background thread, a small blob that this node has is opened at once.
  *
  * An answer of NULL means "not loaded yet" while scan_reader_lacks(), and otherwise "could not be
  * read". Questions may be asked on a background thread, but not during a load. scan_reader_load()
  * and scan_reader_close() belong to the worker's loop. */
 
 struct api_call;
-struct catalog_txn;
 struct digest;
 struct exchange;
-struct kept_result;
 struct scan_reader;
 struct worker;
 
@@ -34,25 +34,23 @@ void scan_reader_serve(struct scan_reader *reader, const struct exchange *exchan
 /* Not during a load. NULL is allowed. */
 void scan_reader_close(struct scan_reader *reader);
 
-/* For image_scan.h; it lasts as long as the reader. */
+/* For image_scan.h; it lasts as long as the reader, and its reports until scan_reader_forget(). */
 struct scan_source *scan_reader_source(struct scan_reader *reader);
-/* The matches of scan_query_match() in a result, and those of scan_query_match_installed(). Both
- * also read results that have no blobs. The caller owns a reference to the list, and must not
- * change it or its entries. */
-json_t *scan_reader_matches(struct scan_reader *reader, const struct kept_result *result,
-                            const struct scan_query *query);
-json_t *scan_reader_installed(struct scan_reader *reader, const struct kept_result *result,
-                              const struct scan_query *query);
+/* scan_query_select() of the report, which is borrowed for as long. The index of words spares
+ * loading most reports that have no match. */
+const struct scan_report *scan_reader_select(struct scan_reader *reader,
+                                             const struct scan_stored *stored,
+                                             const struct scan_query *query);
 
 /* For walks over many images. Drop all answers, which would not fit into memory together, and
  * restart the time limit for loading. Nothing may be lacking. */
 void scan_reader_forget(struct scan_reader *reader);
-/* Say that the findings of an image will be needed soon; if n_worst is not 0, only those of results
- * with a finding of that many worst severities. The next load reads the small blobs among them, so
- * that the view need not run twice for each image. This is only a hint. The reader keeps up to
- * 1 MiB of such blobs, until the first hint after that load. */
-void scan_reader_expect(struct scan_reader *reader, struct catalog_txn *txn,
-                        struct bytes repository, const struct digest *root, size_t n_worst);
+/* Say that the reports about an image will be needed soon; if n_worst is not 0, only those with a
+ * finding of that many worst severities. The next load reads the small blobs among them, so that
+ * the view need not run twice for each image. This is only a hint. The reader keeps up to 4 MiB of
+ * such blobs, until the first hint after that load. The scan needs no source. */
+void scan_reader_expect(struct scan_reader *reader, struct image_scan *scan,
+                        const struct digest *root, size_t n_worst);
 
 /* Was something asked for that is not loaded yet? */
 bool scan_reader_lacks(const struct scan_reader *reader);

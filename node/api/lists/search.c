@@ -243,20 +243,26 @@ static void search_images(struct search *search, struct bytes digits)
 
 /* --- vulnerabilities -------------------------------------------------------------------------- */
 
-/* Reports take longest to search, so only for texts that look like an id. */
-static bool is_vulnerability(struct bytes text)
+/* Every text is searched for as an ID. But somebody who has found a repository or a tag needs no
+ * word about unscanned images, unless the text is also built like "ALAS2-2026-1001". */
+static bool is_meant_as_id(const struct search *search, const json_t *findings)
 {
-    static const char *const beginnings[] = {"cve-", "ghsa-", "rhsa-",    "dsa-",  "dla-",
-                                             "usn-", "go-",   "rustsec-", "pysec-"};
+    struct bytes text = search->page.q;
+    size_t n_hyphens = 0;
 
-    for (size_t i = 0; i < sizeof beginnings / sizeof beginnings[0]; i++) {
-        size_t size = strlen(beginnings[i]);
-
-        if (text.size > size && strncasecmp((const char *)text.data, beginnings[i], size) == 0) {
-            return true;
-        }
+    for (size_t i = 0; i < text.size; i++) {
+        n_hyphens += text.data[i] == '-';
     }
-    return false;
+    return json_array_size(findings) > 0 || (n_hyphens >= 2 && bytes_find(text, '/') < 0) ||
+           json_array_size(search->repositories.list) + json_array_size(search->tags.list) +
+                   json_array_size(search->images.list) ==
+               0;
+}
+
+/* No match for "CVE-2026-*" must not pass for "not affected". */
+static bool is_pattern_of_ids(struct bytes text)
+{
+    return bytes_find(text, '*') >= 0 && bytes_find(text, '-') > 0;
 }
 
 /* --- the request ------------------------------------------------------------------------------ */
@@ -315,12 +321,11 @@ static void split_name(struct search *search)
     }
 }
 
-/* Takes over the list of the findings, which is NULL unless the text is the id of a vulnerability.
- */
+/* Takes over the list of the findings, which is NULL if the text cannot be an ID. */
 static json_t *search_all(struct search *search, struct findings_search *findings)
 {
     json_t *found = findings->list;
-    bool is_id = found != NULL, is_cut;
+    bool is_id, is_cut;
     struct bytes digits;
 
     findings->list = NULL;
@@ -328,11 +333,12 @@ static json_t *search_all(struct search *search, struct findings_search *finding
     if (digits_read(search->digest, &digits)) {
         search_images(search, digits);
     }
-    is_cut = findings->query.after.algorithm != 0 || search->repositories.is_cut ||
+    is_id = found != NULL && is_meant_as_id(search, found);
+    is_cut = (is_id && findings->query.after.algorithm != 0) || search->repositories.is_cut ||
              search->tags.is_cut || search->images.is_cut;
     return json_pack("{s:o, s:o, s:o, s:o, s:b, s:o*}", "repositories", search->repositories.list,
                      "tags", search->tags.list, "images", search->images.list, "vulnerabilities",
-                     is_id ? found : json_array(), "is_cut", (int)is_cut, "coverage",
+                     found != NULL ? found : json_array(), "is_cut", (int)is_cut, "coverage",
                      is_id ? findings_coverage_json(findings) : NULL);
 }
 
@@ -351,12 +357,10 @@ enum error search_get(struct api_call *call)
                     TEXT_MIN, TEXT_MAX);
     }
     findings->query.n = search.page.n;
-    if (is_vulnerability(search.page.q)) {
-        error = scan_query_read(search.page.q, BYTES_NONE, &findings->query.scan, call->why);
-        /* Other texts that are no id, such as "go-based tools", may be in a description. */
-        if (error == OK ? !findings_step(call) : bytes_find(search.page.q, '*') >= 0) {
-            return error;
-        }
+    error = scan_query_read(search.page.q, BYTES_NONE, &findings->query.scan, call->why);
+    /* Other texts that are no ID, such as "go-based tools", are only names. */
+    if (error == OK ? !findings_step(call) : is_pattern_of_ids(search.page.q)) {
+        return error;
     }
     search.repositories.list = json_array();
     search.tags.list = json_array();

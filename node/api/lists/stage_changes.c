@@ -17,7 +17,6 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
-#include "node/scans/blob_load.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
@@ -93,36 +92,6 @@ static json_t *add_row(const struct step *step, struct change_pair *pair, struct
     return row;
 }
 
-static void names_loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
-{
-    struct api_call *call = load->data;
-    struct package_lists *lists = &((struct stage_changes *)call->state)->packages;
-
-    lists->texts[lists->wanted] =
-        error == OK ? json_stringn_nocheck((const char *)content.data, content.size) : json_null();
-    lists->is_wanted = false;
-    api_resume_view(call);
-}
-
-static void paused_cb(void *data)
-{
-    struct api_call *call = data;
-    struct stage_changes *changes = call->state;
-
-    if (changes->packages.is_wanted) {
-        changes->load.data = call;
-        scan_blob_load(call->worker, &changes->load,
-                       &changes->packages.blobs[changes->packages.wanted], names_loaded_cb);
-    } else {
-        api_resume_view(call);
-    }
-}
-
-static void wait_for_blobs(struct api_call *call)
-{
-    scan_reader_load(((struct stage_changes *)call->state)->reader, paused_cb, call);
-}
-
 static struct change_pair pair_of(const struct step *step, const json_t *row)
 {
     return (struct change_pair){.txn = step->call->txn,
@@ -160,9 +129,10 @@ static bool describe_row(const struct step *step, json_t *row)
     const struct change_pair pair = pair_of(step, row);
 
     if (pair.has_details && json_object_get(row, "packages") == NULL) {
-        json_t *packages = change_packages(&pair, &changes->packages);
+        json_t *packages = change_packages(&pair);
 
-        if (packages == NULL) {
+        if (scan_reader_lacks(changes->reader)) {
+            json_decref(packages);
             return false;
         }
         json_object_set_new(row, "packages", packages);
@@ -193,7 +163,7 @@ static void describe_rows(const struct step *step)
         step->call->answer = changes->answer;
         changes->answer = changes->rows = NULL;
     } else {
-        step->call->wait = wait_for_blobs;
+        step->call->wait = scan_reader_wait;
     }
 }
 
@@ -252,8 +222,6 @@ void stage_changes_release(void *state)
 
     scan_reader_close(changes->reader);
     json_decref(changes->answer);
-    json_decref(changes->packages.texts[0]);
-    json_decref(changes->packages.texts[1]);
 }
 
 /* --- two stages ------------------------------------------------------------------------------- */
@@ -552,7 +520,7 @@ static void add_entering(const struct step *step, struct target *target,
         json_array_append_new(
             json_object_get(row, "notes"),
             digest_equal(&next.digest, &leader.digest)
-                ? json_sprintf("it replaces no release, and %s still leads",
+                ? json_sprintf("it replaces no release, and %s remains the head",
                                leader.name[0] != '\0' ? leader.name : "another one")
                 : json_string("it replaces no release"));
     }

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "node/content/manifest_load.h"
+#include "promotion/scans/image_scan.h"
 #include "store/catalog/name.h"
 
 #include <jansson.h>
@@ -24,15 +24,6 @@ struct release_difference;
 struct release_image;
 struct releases;
 struct scan_reader;
-struct scan_source;
-
-/* The package names of the two images of one row, which are blobs. */
-struct package_lists {
-    struct digest blobs[2];
-    json_t *texts[2]; /* NULL: not loaded yet; null: it could not be read. */
-    size_t wanted;    /* The index of the blob to load next. */
-    bool is_wanted;
-};
 
 /* The state of both routes. */
 struct stage_changes {
@@ -46,8 +37,6 @@ struct stage_changes {
     char after[NAME_MAX_SIZE + 1];
     bool is_in_target;
     size_t n_same;
-    struct package_lists packages;
-    struct manifest_load load;
 };
 
 /* The views of GET /environments/{stage}/changes and GET /promotions/{id}/changes, and their
@@ -86,13 +75,14 @@ void change_add_offers(const struct change_pair *pair, struct releases *target,
                        const struct release_difference *difference, bool plans, json_t *row);
 /* True if there is nothing to compare: the source has no image, or only a chart or other data. */
 bool change_has_no_content(const struct change_pair *pair);
+/* For the reports about one side's image. It has no source. */
+struct image_scan change_scan(const struct change_pair *pair, const struct change_side *side);
 /* The member "vulnerabilities" of a row; the caller owns it. It must be discarded if the reader
  * behind pair->source lacks a blob afterwards. */
 json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan_reader *reader);
 /* Tell the reader which blobs change_vulnerabilities() will need for a row without details. */
 void change_expect(const struct change_pair *pair, struct scan_reader *reader);
-/* The member "packages"; the caller owns it. NULL: load the blob that lists wants, and call
- * again. */
-json_t *change_packages(const struct change_pair *pair, struct package_lists *lists);
+/* The member "packages", on the same terms as change_vulnerabilities(). */
+json_t *change_packages(const struct change_pair *pair);
 
 #endif

@@ -5,15 +5,17 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/api/lists/image_view.h"
-#include "promotion/record/scan_search.h"
-#include "store/catalog/scans/scans.h"
-#include "store/catalog/table.h"
+#include "promotion/record/image_walk.h"
+#include "promotion/reports/scan_gaps.h"
+#include "promotion/reports/scan_match.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/scans/image_scan.h"
 
-/* The packages that differ between two images, by the lists that one of the registry's scanners
- * made of them (promotion/evidence/scan_result.h). Only one platform is compared, and the
- * others are named. */
+/* The packages that differ between two images, by the reports of one scanner that list all of them.
+ * Only one platform is compared, and the others are named. Arrays of two have the old image first.
+ */
 
-/* --- the lists -------------------------------------------------------------------------------- */
+/* --- the reports ------------------------------------------------------------------------------ */
 
 /* Find the manifest of a platform, as the view of an image chooses it. *platform: NULL at first,
  * and then the one that was chosen, which the caller releases. False: the image lacks it. */
@@ -42,100 +44,158 @@ static bool find_platform(const struct change_pair *pair, const struct change_si
     return is_found;
 }
 
-static bool has_all_names(const struct scan_record *row)
+struct listings {
+    const struct digest *manifest;
+    json_t *blobs; /* The digests of the reports that list all of its packages, by their authors. */
+};
+
+static void add_listing(void *data, const struct image_report *report)
 {
-    return row->has_result &&
-           (row->result.names.algorithm != 0 || row->result.installed.size > 0) &&
-           !scan_text_has_gap(row->result.details, true);
+    const struct listings *listings = data;
+    const json_t *summary = report->summary;
+    json_t *author;
+
+    if (!digest_equal(report->manifest->digest, listings->manifest) || !report->has_findings ||
+        !json_is_true(json_object_get(summary, "listsPackages")) ||
+        json_object_get(summary, "nothing") != NULL ||
+        scan_gaps_of(summary, report->result != NULL) != 0) {
+        return;
+    }
+    author = json_sprintf("%d " BYTES_FMT " " BYTES_FMT, report->result != NULL,
+                          BYTES_ARG(report->signer),
+                          BYTES_ARG(json_member_bytes(summary, "scanner")));
+    json_object_set_new(listings->blobs, json_string_value(author),
+                        json_of_digest(&report->stored.digest));
+    json_decref(author);
 }
 
-/* Scanners name packages differently, so both results must come from the same one. manifests and
- * out: the old image, which may be missing, and the new one. */
-static bool find_results(struct catalog_txn *txn, const struct digest manifests[2],
-                         struct scan_record out[2])
+/* The caller owns the result, which is as the blobs of struct listings. */
+static json_t *find_listings(const struct change_pair *pair, const struct change_side *side,
+                             const struct digest *manifest)
 {
-    struct scan_record row;
+    struct image_scan scan = change_scan(pair, side);
+    struct listings listings = {manifest, json_object()};
 
-    SCAN_FOR_EACH(row, txn, &manifests[1])
+    if (side->digest.algorithm != 0) {
+        (void)image_scan_visit(&scan, &side->digest, add_listing, &listings);
+    }
+    return listings.blobs;
+}
+
+/* Scanners name packages differently, so both reports must come from the same one. If there is no
+ * old image, its blob is left as it is. */
+static bool find_blobs(const struct change_pair *pair, const struct digest manifests[2],
+                       struct digest out[2])
+{
+    json_t *old = find_listings(pair, &pair->before, &manifests[0]);
+    json_t *new = find_listings(pair, &pair->after, &manifests[1]), *blob;
+    bool is_found = false;
+    const char *author;
+
+    json_object_foreach(new, author, blob)
     {
-        if (has_all_names(&row) && (manifests[0].algorithm == 0 ||
-                                    (catalog_scan(txn, &manifests[0], row.scanner, &out[0]) == OK &&
-                                     has_all_names(&out[0])))) {
-            out[1] = row;
-            return true;
-        }
+        is_found = is_found || ((manifests[0].algorithm == 0 ||
+                                 digest_parse(json_member_bytes(old, author), &out[0]) == OK) &&
+                                digest_parse(json_bytes(blob), &out[1]) == OK);
     }
-    return false;
-}
-
-/* {"name": {"version": true, ...}, ...}: an image may have a package in several versions. */
-static json_t *parse_names(struct bytes text)
-{
-    json_t *packages = json_object();
-    ptrdiff_t end;
-
-    while ((end = bytes_find(text, '\n')) >= 0) {
-        struct bytes line = bytes_slice(text, 0, (size_t)end);
-        ptrdiff_t tab = bytes_find(line, '\t');
-
-        if (tab > 0) {
-            const char *name = (const char *)line.data;
-
-            if (json_object_getn(packages, name, (size_t)tab) == NULL) {
-                json_object_setn_new(packages, name, (size_t)tab, json_object());
-            }
-            json_object_setn_new(json_object_getn(packages, name, (size_t)tab), name + tab + 1,
-                                 line.size - (size_t)tab - 1, json_true());
-        }
-        text = bytes_slice(text, (size_t)end + 1, text.size);
-    }
-    return packages;
+    json_decref(old);
+    json_decref(new);
+    return is_found;
 }
 
 /* --- their difference ------------------------------------------------------------------------- */
 
-static json_t *versions_json(json_t *versions)
-{
-    json_t *list = json_array(), *value;
-    const char *version;
+struct difference {
+    /* Sets of findings (promotion/reports/scan_match.h), of which all have the same ID. */
+    json_t *versions[2]; /* The packages of each image. */
+    json_t *packages;    /* Their rows. */
+    json_t *rows;
+};
 
-    json_object_foreach(versions, version, value)
-    {
-        json_array_append_new(list, json_string(version));
-    }
-    return list;
+static const char *const version_keys[2] = {"before", "after"};
+
+static struct scan_finding as_finding(const struct scan_package *package)
+{
+    static const char id[] = "package";
+
+    return (struct scan_finding){.ids = {id, id + sizeof id}, .package = package};
 }
 
-static void add_package(json_t *list, const char *name, json_t *before, json_t *after)
+static bool has_url(const struct scan_package *package)
 {
-    json_array_append_new(list, json_pack("{s:s, s:o, s:o}", "name", name, "before",
-                                          versions_json(before), "after", versions_json(after)));
+    return package->purls.first != package->purls.end;
 }
 
-static json_t *compare_names(struct bytes old_text, struct bytes new_text)
+static void add_version(struct difference *difference, size_t side,
+                        const struct scan_package *package)
 {
-    json_t *old = parse_names(old_text), *new = parse_names(new_text), *versions;
-    json_t *added = json_array(), *removed = json_array(), *changed = json_array();
-    const char *name;
+    const struct scan_finding key = as_finding(package);
+    json_t *row = scan_set_find(difference->packages, &key, SAME_PACKAGE);
 
-    json_object_foreach(new, name, versions)
-    {
-        json_t *before = json_object_get(old, name);
+    if (row == NULL) {
+        row = json_pack("{s:s, s:n, s:[], s:[]}", "name", package->name, "purl", "before", "after");
+        json_array_append(difference->rows, row);
+        scan_set_put(difference->packages, &key, SAME_PACKAGE, row);
+    }
+    json_array_append_new(json_object_get(row, version_keys[side]), json_string(package->version));
+    if (scan_set_find(difference->versions[1 - side], &key, SAME_VERSION) == NULL) {
+        json_object_set_new(row, "differs", json_true());
+    }
+    if (has_url(package)) {
+        json_object_set_new(row, "purl", json_string(package->purls.first));
+    }
+}
 
-        if (!json_equal(before, versions)) {
-            add_package(before != NULL ? changed : added, name, before, versions);
+static void add_versions(struct difference *difference, const struct scan_report *reports[2],
+                         bool with_url)
+{
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t i = 0; i < reports[side]->n_packages; i++) {
+            if (has_url(&reports[side]->packages[i]) == with_url) {
+                add_version(difference, side, &reports[side]->packages[i]);
+            }
         }
     }
-    json_object_foreach(old, name, versions)
-    {
-        if (json_object_get(new, name) == NULL) {
-            add_package(removed, name, versions, NULL);
+}
+
+static json_t *difference_json(const json_t *rows)
+{
+    json_t *result = json_pack("{s:[], s:[], s:[], s:n}", "added", "removed", "changed", "unknown");
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        const char *list = json_array_size(json_object_get(row, "before")) == 0  ? "added"
+                           : json_array_size(json_object_get(row, "after")) == 0 ? "removed"
+                                                                                 : "changed";
+
+        if (json_object_del(row, "differs") == 0) {
+            json_array_append(json_object_get(result, list), row);
         }
     }
-    json_decref(old);
-    json_decref(new);
-    return json_pack("{s:o, s:o, s:o, s:n}", "added", added, "removed", removed, "changed", changed,
-                     "unknown");
+    return result;
+}
+
+static json_t *compare_reports(const struct scan_report *reports[2])
+{
+    struct difference difference = {{json_object(), json_object()}, json_object(), json_array()};
+    json_t *result;
+
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t i = 0; i < reports[side]->n_packages; i++) {
+            const struct scan_finding key = as_finding(&reports[side]->packages[i]);
+
+            scan_set_put(difference.versions[side], &key, SAME_VERSION, json_true());
+        }
+    }
+    /* In the other order, a package without a URL would join all its namesakes into one row. */
+    add_versions(&difference, reports, true);
+    add_versions(&difference, reports, false);
+    result = difference_json(difference.rows);
+    json_decref(difference.versions[0]);
+    json_decref(difference.versions[1]);
+    json_decref(difference.packages);
+    json_decref(difference.rows);
+    return result;
 }
 
 static json_t *unknown_json(const char *reason)
@@ -143,33 +203,19 @@ static json_t *unknown_json(const char *reason)
     return json_pack("{s:n, s:n, s:n, s:s?}", "added", "removed", "changed", "unknown", reason);
 }
 
-static json_t *compare_results(const struct scan_record rows[2], struct package_lists *lists)
+static json_t *compare_blobs(struct scan_source *source, const struct digest blobs[2])
 {
-    struct bytes texts[2];
+    static const struct scan_report nothing;
+    const struct scan_report *reports[2];
 
     for (size_t i = 0; i < 2; i++) {
-        const struct kept_result *result = &rows[i].result;
-
-        texts[i] = result->installed;
-        if (result->names.algorithm == 0) {
-            continue;
-        }
-        if (!digest_equal(&lists->blobs[i], &result->names)) {
-            json_decref(lists->texts[i]);
-            lists->texts[i] = NULL;
-            lists->blobs[i] = result->names;
-            lists->wanted = i;
-            lists->is_wanted = true;
-            return NULL;
-        }
-        if (!json_is_string(lists->texts[i])) {
-            return unknown_json("a list of packages could not be read");
-        }
-        texts[i] = json_bytes(lists->texts[i]);
+        reports[i] = blobs[i].algorithm != 0
+                         ? source->report(source, &(struct scan_stored){.digest = blobs[i]})
+                         : &nothing;
     }
-    return scan_installed_is_cut(texts[0]) || scan_installed_is_cut(texts[1])
-               ? unknown_json("a list of packages was too long to store")
-               : compare_names(texts[0], texts[1]);
+    return reports[0] != NULL && reports[1] != NULL
+               ? compare_reports(reports)
+               : unknown_json("a list of packages could not be read");
 }
 
 /* The platforms of the new image, other than the one that is compared. */
@@ -195,10 +241,9 @@ static json_t *other_platforms(const struct change_pair *pair, const json_t *com
     return names;
 }
 
-json_t *change_packages(const struct change_pair *pair, struct package_lists *lists)
+json_t *change_packages(const struct change_pair *pair)
 {
-    struct scan_record rows[2] = {{.has_result = false}, {.has_result = false}};
-    struct digest manifests[2] = {{}, {}};
+    struct digest manifests[2] = {}, blobs[2] = {};
     json_t *platform = NULL, *result;
 
     if (change_has_no_content(pair)) {
@@ -211,15 +256,13 @@ json_t *change_packages(const struct change_pair *pair, struct package_lists *li
         (pair->before.digest.algorithm != 0 &&
          !find_platform(pair, &pair->before, &platform, &manifests[0]))) {
         result = unknown_json("an image was deleted, or the images are for different platforms");
-    } else if (!find_results(pair->txn, manifests, rows)) {
-        result = unknown_json("no scanner of the registry has complete results for the images");
+    } else if (!find_blobs(pair, manifests, blobs)) {
+        result = unknown_json("no scanner has listed all packages of the images");
     } else {
-        result = compare_results(rows, lists);
+        result = compare_blobs(pair->source, blobs);
     }
-    if (result != NULL) {
-        json_object_set(result, "platform", platform != NULL ? platform : json_null());
-        json_object_set_new(result, "not_compared", other_platforms(pair, platform));
-    }
+    json_object_set(result, "platform", platform != NULL ? platform : json_null());
+    json_object_set_new(result, "not_compared", other_platforms(pair, platform));
     json_decref(platform);
     return result;
 }

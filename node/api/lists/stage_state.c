@@ -6,19 +6,18 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/grow.h"
-#include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/tagged.h"
 #include "node/core/log_time.h"
 #include "promotion/evaluation/regate.h"
-#include "promotion/gates/gate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
 #include "promotion/releases/release_tags.h"
 #include "promotion/releases/releases.h"
+#include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/leases.h"
@@ -30,11 +29,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-constexpr unsigned STEP_NS =
-    2000000;                       /* On a loop, a step begins no further image after this time. */
+/* A step begins no further image after this time: on a loop, and on a background thread. */
+constexpr unsigned STEP_NS = 2000000;
+constexpr unsigned BACKGROUND_STEP_NS = 500000000;
 constexpr unsigned AHEAD_MAX = 32; /* Repositories. */
-constexpr unsigned COUNTED_MAX =
-    10000; /* Tags of one repository, for the images that are not checked. */
+/* Tags of one repository, for the images that are not checked. */
+constexpr unsigned COUNTED_MAX = 10000;
 
 struct walking {
     struct stage_walk *walk;
@@ -146,7 +146,12 @@ static void read_ahead(struct walking *walking)
         if (repository_pattern_match(&step->stage->repos, name, &capture) &&
             (step->access == NULL || access_view_may(step->access, ACTION_PULL, name)) &&
             newest_digest(step->txn, name, &newest)) {
-            scan_reader_expect(walking->walk->reader, step->txn, name, &newest, n_worst);
+            struct image_scan scan = {.txn = step->txn,
+                                      .pipeline = step->pipeline,
+                                      .repository = name,
+                                      .now_ms = walking->now_ms};
+
+            scan_reader_expect(walking->walk->reader, &scan, &newest, n_worst);
         }
     }
 }
@@ -167,25 +172,11 @@ static enum stage_progress pause_if_late(const struct walking *walking)
                                                                               : STAGE_DONE;
 }
 
-static bool has_warning(const struct image_state *state)
-{
-    const json_t *gate;
-    size_t i;
-
-    json_array_foreach(state->gates, i, gate)
-    {
-        if (bytes_equal_string(json_member_bytes(gate, "result"), gate_result_name(GATE_WARN))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void count(struct stage_totals *totals, const struct image_state *state)
 {
     totals->images++;
     totals->failing += state->result == REGATE_FAIL;
-    totals->warned += has_warning(state);
+    totals->warned += image_state_has_warning(state);
     totals->unknown += state->unknown != NULL;
     totals->unreadable += state->unknown != NULL && strcmp(state->unknown, "unreadable") == 0;
     for (size_t i = 0; i < SEVERITIES; i++) {
@@ -340,14 +331,14 @@ static enum stage_progress visit_repositories(struct walking *walking, struct by
     return progress;
 }
 
-/* On a background thread, a step ends only when blobs must be loaded. */
 enum stage_progress stage_walk_step(struct stage_walk *walk, const struct stage_step *step)
 {
-    struct walking walking = {
-        .walk = walk,
-        .step = step,
-        .now_ms = agreed_time_ms(step->worker),
-        .end_ns = background_is_this_thread() ? UINT64_MAX : clock_monotonic_ns() + STEP_NS};
+    struct walking walking = {.walk = walk,
+                              .step = step,
+                              .now_ms = agreed_time_ms(step->worker),
+                              .end_ns = clock_monotonic_ns() + (background_is_this_thread()
+                                                                    ? BACKGROUND_STEP_NS
+                                                                    : STEP_NS)};
     enum stage_progress progress = STAGE_DONE;
     char last[sizeof walk->repository];
 

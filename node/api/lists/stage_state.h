@@ -3,7 +3,7 @@
 
 #include "base/digest.h"
 #include "base/error.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/severity.h"
 #include "store/catalog/name.h"
 
 #include <jansson.h>

@@ -1,6 +1,5 @@
 #include "node/api/lists/stage_state_image.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
@@ -8,88 +7,52 @@
 #include "base/json.h"
 #include "node/api/lists/stage_state_cache.h"
 #include "promotion/evaluation/regate.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/gates/gate.h"
 #include "promotion/gates/scan_judge.h"
 #include "promotion/record/scan_exceptions.h"
+#include "promotion/reports/severity.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/scans/scanners.h"
-#include "store/catalog/scans/scans.h"
-
-#include <stdlib.h>
 
 constexpr unsigned FINDINGS_LISTED = 1000;
 constexpr size_t VALUE_MAX = 4 * 1024 * 1024; /* In bytes, of a value in the cache. */
 
 struct reading {
     const struct image_question *question;
-    struct scan_source source; /* The one that image_scan_json() gets. */
-    json_t *blobs;             /* The digests that note_blob() was asked for. */
-    json_t *part;              /* The last result of read_worst(). */
     bool is_unreadable, is_cut;
 };
 
 /* --- vulnerabilities -------------------------------------------------------------------------- */
 
-/* Pretends that the blob has no findings. */
-static const json_t *note_blob(struct scan_source *source, const struct digest *blob)
+/* It has no source, and so reads only the summaries. */
+static struct image_scan scan_of(const struct image_question *question)
 {
-    struct reading *reading = container_of(source, struct reading, source);
-
-    json_array_append_new(reading->blobs, json_of_digest(blob));
-    return json_null();
+    return (struct image_scan){.txn = question->image.txn,
+                               .pipeline = question->pipeline,
+                               .repository = question->image.repository,
+                               .now_ms = question->image.now_ms};
 }
 
-/* Hides the severities that are not listed, which usually have most of the findings. */
-static const json_t *read_worst(struct scan_source *source, const struct digest *blob)
+static void add_input(void *inputs, const struct image_report *report)
 {
-    struct reading *reading = container_of(source, struct reading, source);
-    const struct image_question *question = reading->question;
-    const json_t *details = question->source->findings(question->source, blob);
-    json_t *lists;
-
-    if (details == NULL) {
-        return NULL;
+    if (report->has_findings) {
+        json_array_append_new(inputs, stage_cache_report(report));
     }
-    lists = json_copy(json_object_get(details, "vulnerabilities"));
-    for (size_t i = question->n_listed; i < SEVERITIES; i++) {
-        json_object_del(lists, severity_names[i]);
-    }
-    json_decref(reading->part);
-    reading->part = json_copy((json_t *)(uintptr_t)details);
-    json_object_set_new(reading->part, "vulnerabilities", lists);
-    return reading->part;
 }
 
-static json_t *read_scan(const struct image_question *question, struct scan_source *source,
-                         bool has_list)
+/* Returns false if some findings are missing, so that nothing may be cached. */
+static bool key_of_details(const struct image_question *question, size_t n_listed,
+                           struct digest *out)
 {
-    struct image_scan scan = {.txn = question->image.txn,
-                              .pipeline = question->pipeline,
-                              .repository = question->image.repository,
-                              .source = source,
-                              .now_ms = question->image.now_ms,
-                              .has_list = has_list};
+    const struct regate *image = &question->image;
+    struct image_scan scan = scan_of(question);
+    json_t *inputs = json_pack(
+        "[s, I, o?]", "details", (json_int_t)n_listed,
+        n_listed > 0 ? scan_exceptions_for(image->txn, image->repository, image->now_ms) : NULL);
+    bool is_whole = image_scan_visit(&scan, image->digest, add_input, inputs);
 
-    return image_scan_json(&scan, question->image.digest);
-}
-
-/* The scan as far as the catalog has it. The blobs that it lacks are then in reading->blobs. */
-static json_t *read_without_blobs(struct reading *reading, bool has_list)
-{
-    json_array_clear(reading->blobs);
-    reading->source.findings = note_blob;
-    return read_scan(reading->question, &reading->source, has_list);
-}
-
-/* Takes ownership of inputs. */
-static void key_of(json_t *inputs, struct digest *key)
-{
-    char *text = json_dumps(inputs, JSON_COMPACT);
-
-    CHECK(text != NULL);
-    digest_of(DIGEST_SHA256, bytes_of_string(text), key);
-    free(text);
-    json_decref(inputs);
+    stage_cache_key(inputs, out);
+    return is_whole;
 }
 
 static json_t *find_cached(const struct digest *key)
@@ -106,17 +69,10 @@ static json_t *find_cached(const struct digest *key)
     return value;
 }
 
-/* Notes what a scan that was read with its blobs lacks. The value is cached only if it is whole. */
-static void keep(struct reading *reading, const struct digest *key, const json_t *scan,
-                 const json_t *value)
+static void add_cached(const struct digest *key, const json_t *value)
 {
     struct buffer text;
 
-    reading->is_unreadable |= json_is_true(json_object_get(scan, "is_unreadable"));
-    if (json_is_true(json_object_get(scan, "is_cut"))) {
-        reading->is_cut = true;
-        return;
-    }
     buffer_init(&text, VALUE_MAX);
     json_write(&text, value);
     if (buffer_status(&text) == OK) {
@@ -125,91 +81,90 @@ static void keep(struct reading *reading, const struct digest *key, const json_t
     buffer_release(&text);
 }
 
-/* The key for a value that is computed from the blobs that scan lacks. It covers the image's other
- * reports through their findings, so scan must have its list. */
-static void key_of_scan(const struct reading *reading, const json_t *scan, json_t *more_taken,
-                        struct digest *key)
+/* {"counts", "list"} from the reports themselves; the caller owns it. Exceptions are only named,
+ * since the key of the cache does not cover their reasons. */
+static json_t *read_details(struct reading *reading, size_t n_listed)
 {
-    key_of(json_pack("[O, O, O, o]", reading->blobs, json_object_get(scan, "counts"),
-                     json_object_get(scan, "list"), more_taken),
-           key);
-}
-
-/* Several reports may share findings, so their sum requires the blobs. The caller owns it. */
-static json_t *counts_of(struct reading *reading, const json_t *scan)
-{
-    json_t *counts, *whole;
-    struct digest key;
-
-    if (json_array_size(reading->blobs) == 0) {
-        return json_incref(json_object_get(scan, "counts"));
-    }
-    whole = read_without_blobs(reading, true);
-    key_of_scan(reading, whole, json_string("counts"), &key);
-    json_decref(whole);
-    counts = find_cached(&key);
-    if (counts == NULL) {
-        whole = read_scan(reading->question, reading->question->source, false);
-        counts = json_incref(json_object_get(whole, "counts"));
-        keep(reading, &key, whole, counts);
-        json_decref(whole);
-    }
-    return counts;
-}
-
-/* A new list of the findings with the requested severities. An exception is only named. */
-static json_t *worst_of(const struct reading *reading, const json_t *scan)
-{
-    json_t *worst = json_array(), *finding;
+    struct image_scan scan = scan_of(reading->question);
+    json_t *whole, *details, *finding;
     size_t i;
 
-    json_array_foreach(json_object_get(scan, "list"), i, finding)
+    scan.source = reading->question->source;
+    scan.has_list = n_listed > 0;
+    scan.n_severities = n_listed;
+    scan.list_max = FINDINGS_LISTED;
+    whole = image_scan_json(&scan, reading->question->image.digest);
+    reading->is_unreadable = json_is_true(json_object_get(whole, "is_unreadable"));
+    reading->is_cut = json_is_true(json_object_get(whole, "is_cut"));
+    json_array_foreach(json_object_get(whole, "list"), i, finding)
     {
         json_t *name = json_object_get(json_object_get(finding, "exception"), "name");
 
-        if (i == FINDINGS_LISTED ||
-            severity_of(json_member_string(finding, "severity")) >= reading->question->n_listed) {
-            break;
-        }
         if (name != NULL) {
             json_object_set(finding, "exception", name);
         }
         json_object_del(finding, "platforms");
-        json_array_append(worst, finding);
     }
-    return worst;
+    details = json_pack("{s:O, s:O*}", "counts", json_object_get(whole, "counts"), "list",
+                        json_object_get(whole, "list"));
+    json_decref(whole);
+    return details;
 }
 
-static json_t *findings_of(struct reading *reading)
+static void take_counts(struct image_state *state, const json_t *document)
 {
-    const struct regate *image = &reading->question->image;
-    json_t *scan = read_without_blobs(reading, true), *findings, *finding;
+    for (size_t i = 0; i < SEVERITIES; i++) {
+        state->counts[i] =
+            json_member_int(json_object_get(document, "counts"), severity_names[i], 0);
+    }
+}
+
+/* Replace the counts of the summaries, and list the findings of n_listed severities. */
+static void add_details(struct reading *reading, size_t n_listed, struct image_state *state)
+{
     struct digest key;
+    bool has_key = key_of_details(reading->question, n_listed, &key);
+    json_t *details = has_key ? find_cached(&key) : NULL, *finding;
     size_t i;
 
-    key_of_scan(reading, scan,
-                json_pack("[I, o?]", (json_int_t)reading->question->n_listed,
-                          scan_exceptions_for(image->txn, image->repository, image->now_ms)),
-                &key);
-    findings = json_array_size(reading->blobs) == 0 ? worst_of(reading, scan) : find_cached(&key);
-    if (findings == NULL) {
-        json_decref(scan);
-        reading->source.findings = read_worst;
-        scan = read_scan(reading->question, &reading->source, true);
-        findings = worst_of(reading, scan);
-        keep(reading, &key, scan, findings);
-    }
-    json_decref(scan);
-    json_array_foreach(findings, i, finding)
-    {
-        json_t *exception =
-            scan_exception_json(image->txn, json_member_string(finding, "exception"));
-
-        if (exception != NULL) {
-            json_object_set_new(finding, "exception", exception);
+    if (details == NULL) {
+        details = read_details(reading, n_listed);
+        if (has_key && !reading->is_cut && !reading->is_unreadable) {
+            add_cached(&key, details);
         }
     }
-    return findings;
+    take_counts(state, details);
+    json_array_foreach(json_object_get(details, "list"), i, finding)
+    {
+        const char *name = json_member_string(finding, "exception");
+
+        if (name != NULL) {
+            json_object_set_new(finding, "exception",
+                                scan_exception_json(reading->question->image.txn, name));
+        }
+        json_array_append(state->findings, finding);
+    }
+    json_decref(details);
+}
+
+/* The summaries have the highest count of any report. That is enough unless findings are to be
+ * listed, or several reports may share some. */
+static void find_vulnerabilities(struct reading *reading, const json_t *summaries,
+                                 struct image_state *state)
+{
+    size_t n_reports = json_array_size(json_object_get(summaries, "reports"));
+    size_t n_listed = reading->question->n_listed, n;
+
+    state->has_counts = n_reports > 0;
+    state->findings = n_listed > 0 ? json_array() : NULL;
+    take_counts(state, summaries);
+    if (image_state_count(state, n_listed) > 0) {
+        add_details(reading, n_listed, state);
+    } else if (n_reports > 1 && image_state_count(state, SEVERITIES) > 0) {
+        add_details(reading, 0, state);
+    }
+    n = json_array_size(state->findings);
+    state->is_cut = (int64_t)n < image_state_count(state, n_listed) || n == FINDINGS_LISTED;
 }
 
 /* --- what is not known ------------------------------------------------------------------------ */
@@ -230,7 +185,7 @@ static bool is_outdated(const struct regate *image, const json_t *report)
             image->now_ms > database_ms + scanner.database_max_age_ms);
 }
 
-/* scan was read without blobs. NULL: nothing is missing. */
+/* scan was read without a source. NULL: nothing is missing. */
 static const char *gap_of(const struct reading *reading, const json_t *scan, bool is_image)
 {
     const json_t *reports = json_object_get(scan, "reports"), *report;
@@ -256,25 +211,25 @@ static const char *gap_of(const struct reading *reading, const json_t *scan, boo
 /* --- gates ------------------------------------------------------------------------------------ */
 
 /* Computes the excerpt that the leader would write to the log for a real promotion. */
-static bool answer_gate(void *data, const struct scan_record *row, const json_t *question,
-                        const struct digest *digest, struct buffer *excerpt)
+static bool answer_gate(void *data, const struct scan_question *question, struct buffer *excerpt)
 {
     struct reading *reading = data;
     struct scan_source *source = reading->question->source;
-    const json_t *findings;
+    const struct scan_report *report;
     struct digest key;
 
-    key_of(json_pack("[o, o]", json_of_digest(&row->result.findings), json_of_digest(digest)),
-           &key);
+    stage_cache_key(json_pack("[s, o, o]", "excerpt", json_of_digest(&question->report),
+                              json_of_digest(&question->digest)),
+                    &key);
     if (stage_cache_find(&key, excerpt)) {
         return true;
     }
-    findings = source->findings(source, &row->result.findings);
-    if (findings == NULL) {
+    report = source->report(source, &(struct scan_stored){.digest = question->report});
+    if (report == NULL) {
         reading->is_unreadable = true;
         return false;
     }
-    scan_judge_answer(question, findings, excerpt);
+    scan_judge_answer(question->text, report, excerpt);
     if (buffer_status(excerpt) != OK) {
         return false;
     }
@@ -294,38 +249,39 @@ int64_t image_state_count(const struct image_state *state, size_t n)
     return sum;
 }
 
+bool image_state_has_warning(const struct image_state *state)
+{
+    const json_t *gate;
+    size_t i;
+
+    json_array_foreach(state->gates, i, gate)
+    {
+        if (bytes_equal_string(json_member_bytes(gate, "result"), gate_result_name(GATE_WARN))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void image_state_find(const struct image_question *question, struct image_state *out)
 {
-    struct reading reading = {.question = question, .blobs = json_array()};
+    struct reading reading = {.question = question};
     /* A promotion requires only that the scanner covers the source repository. */
     const struct scan_asker asker = {
         .data = &reading, .answer = answer_gate, .takes_any_result = true};
-    json_t *scan = read_without_blobs(&reading, false), *counts = counts_of(&reading, scan);
+    struct image_scan scan = scan_of(question);
+    json_t *summaries = image_scan_json(&scan, question->image.digest);
     struct regate image = question->image;
-    int64_t n_wanted;
 
-    *out = (struct image_state){.is_image = regate_is_image(&image),
-                                .has_counts = json_array_size(json_object_get(scan, "reports")) > 0,
-                                .gates = json_array()};
-    for (size_t i = 0; i < SEVERITIES; i++) {
-        out->counts[i] = json_member_int(counts, severity_names[i], 0);
-    }
-    n_wanted = image_state_count(out, question->n_listed);
-    if (question->n_listed > 0) {
-        out->findings = n_wanted > 0 ? findings_of(&reading) : json_array();
-        out->is_cut = (int64_t)json_array_size(out->findings) < n_wanted ||
-                      json_array_size(out->findings) == FINDINGS_LISTED;
-    }
+    *out = (struct image_state){.is_image = regate_is_image(&image), .gates = json_array()};
+    find_vulnerabilities(&reading, summaries, out);
     image.asker = &asker;
     out->result = regate_decide(&image, out->gates);
-    out->unknown = gap_of(&reading, scan, out->is_image);
+    out->unknown = gap_of(&reading, summaries, out->is_image);
     if (out->unknown == NULL && out->result == REGATE_UNKNOWN) {
         out->unknown = "undecided";
     }
-    json_decref(counts);
-    json_decref(scan);
-    json_decref(reading.blobs);
-    json_decref(reading.part);
+    json_decref(summaries);
 }
 
 void image_state_release(struct image_state *state)

@@ -2,7 +2,7 @@
 #define NODE_API_LISTS_STAGE_STATE_IMAGE_H
 
 #include "promotion/evaluation/regate.h"
-#include "promotion/evidence/severity.h"
+#include "promotion/reports/severity.h"
 
 #include <jansson.h>
 #include <stdint.h>
@@ -33,11 +33,14 @@ struct image_state {
     bool is_cut;      /* The list lacks some findings of the requested severities. */
 };
 
-/* A blob that the source does not supply makes the image "unreadable". A caller with a scan_reader
- * must therefore discard the result while the reader lacks something. Always release it. */
+/* A report that the source does not supply makes the image "unreadable". A caller with a
+ * scan_reader must therefore discard the result while the reader lacks something. Always release
+ * it. */
 void image_state_find(const struct image_question *question, struct image_state *out);
 void image_state_release(struct image_state *state);
 /* The number of findings with one of the n worst severities. */
 int64_t image_state_count(const struct image_state *state, size_t n);
+/* Would a gate that only warns refuse the image? */
+bool image_state_has_warning(const struct image_state *state);
 
 #endif

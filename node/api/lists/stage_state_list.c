@@ -70,6 +70,7 @@ static bool is_wanted(const struct stage_listing *listing, const struct stage *s
     return !listing->is_summary &&
            (n_listed == 0 || image_state_count(state, n_listed) > 0 || state->unknown != NULL) &&
            (!listing->is_failing || state->result >= REGATE_UNKNOWN ||
+            image_state_has_warning(state) ||
             (state->unknown != NULL && stage_has_scan_gate(stage)));
 }
 

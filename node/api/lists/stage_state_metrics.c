@@ -1,6 +1,7 @@
 #include "node/api/lists/stage_state_metrics.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -26,6 +27,7 @@
 #include <stdlib.h>
 
 constexpr unsigned TICK_MS = 1000;
+constexpr unsigned STEPS_MS = 100; /* After this time, a background job begins no further step. */
 /* Time alone changes the result, as when an exception expires. */
 constexpr unsigned REPEAT_MS = 60 * 1000;
 /* After a change, the next survey waits for this multiple of the time that the last one took. */
@@ -56,6 +58,8 @@ struct stage_survey {
     struct control_read read;
     struct result next;
     struct stage_iterator iterator;
+    struct background_job steps;
+    enum iterator_progress progress; /* The result of the last step. */
 };
 
 /* --- the survey ------------------------------------------------------------------------------- */
@@ -112,22 +116,46 @@ static void add_row(struct stage_iterator *iterator, const struct stage_step *st
     row->totals = iterator->walk.totals;
 }
 
-static void step_cb(void *data)
+/* Judging a large report would hold up the loop. */
+static void take_steps(struct background_job *job)
+{
+    struct stage_survey *survey = container_of(job, struct stage_survey, steps);
+    uint64_t end_ms = clock_monotonic_ms() + STEPS_MS;
+
+    do {
+        struct pipeline *pipeline;
+        struct catalog_txn txn;
+
+        catalog_read(survey->worker->catalog, &txn);
+        survey->progress = stage_iterator_step(&survey->iterator, survey->worker, &txn, &pipeline);
+        pipeline_release(pipeline);
+        catalog_read_end(&txn);
+    } while (survey->progress == ITERATOR_PAUSED &&
+             !scan_reader_lacks(survey->iterator.walk.reader) && clock_monotonic_ms() < end_ms);
+}
+
+static void start_steps(void *data);
+
+static void stepped_cb(struct background_job *job)
+{
+    struct stage_survey *survey = container_of(job, struct stage_survey, steps);
+
+    if (survey->progress == ITERATOR_PAUSED && !periodic_is_closing(&survey->job)) {
+        scan_reader_load(survey->iterator.walk.reader, start_steps, survey);
+    } else {
+        finish(survey, survey->progress == ITERATOR_DONE);
+    }
+}
+
+static void start_steps(void *data)
 {
     struct stage_survey *survey = data;
-    enum iterator_progress progress;
-    struct pipeline *pipeline;
-    struct catalog_txn txn;
+    bool is_taken;
 
-    catalog_read(survey->worker->catalog, &txn);
-    progress = stage_iterator_step(&survey->iterator, survey->worker, &txn, &pipeline);
-    pipeline_release(pipeline);
-    catalog_read_end(&txn);
-    if (progress == ITERATOR_PAUSED && !periodic_is_closing(&survey->job)) {
-        scan_reader_load(survey->iterator.walk.reader, step_cb, survey);
-    } else {
-        finish(survey, progress == ITERATOR_DONE);
-    }
+    survey->steps = (struct background_job){
+        .client = BACKGROUND_NODE, .is_required = true, .run = take_steps, .done = stepped_cb};
+    is_taken = background_start(&survey->worker->mailbox, &survey->steps);
+    CHECK(is_taken);
 }
 
 static void caught_up_cb(struct control_read *read, enum error error)
@@ -139,7 +167,7 @@ static void caught_up_cb(struct control_read *read, enum error error)
         return;
     }
     survey->index = catalog_applied_index(survey->worker->catalog);
-    step_cb(survey);
+    start_steps(survey);
 }
 
 static void tick(struct periodic *job)
@@ -195,7 +223,7 @@ void stage_survey_release(struct stage_survey *survey)
 
 /* --- the metrics ------------------------------------------------------------------------------ */
 
-enum figure { IMAGES, FAILING, UNKNOWN, VULNERABLE, FIGURES };
+enum figure { IMAGES, FAILING, WARNED, UNKNOWN, VULNERABLE, FIGURES };
 
 static const struct {
     const char *name, *help;
@@ -203,6 +231,8 @@ static const struct {
     [IMAGES] = {"caisson_stage_images", "Current images of a stage."},
     [FAILING] = {"caisson_stage_failing_images",
                  "Current images that would not pass the stage's evidence gates today."},
+    [WARNED] = {"caisson_stage_warned_images",
+                "Current images that an evidence gate in warning mode would refuse today."},
     [UNKNOWN] = {"caisson_stage_unknown_images",
                  "Current images whose vulnerabilities or gate results are not fully known."},
     [VULNERABLE] = {"caisson_stage_vulnerable_images",
@@ -213,6 +243,7 @@ static void print_row(struct buffer *out, enum figure figure, const struct row *
 {
     const uint64_t values[] = {[IMAGES] = row->totals.images,
                                [FAILING] = row->totals.failing,
+                               [WARNED] = row->totals.warned,
                                [UNKNOWN] = row->totals.unknown};
 
     if (figure != VULNERABLE) {

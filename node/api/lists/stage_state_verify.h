@@ -1,11 +1,10 @@
 #ifndef NODE_API_LISTS_STAGE_STATE_VERIFY_H
 #define NODE_API_LISTS_STAGE_STATE_VERIFY_H
 
-/* Keeps the evidence of the current images of stages verified (node/api/lists/stage_state.h), so
- * that their gates can be decided. A stored verification expires, and is void when the pipeline's
- * keys change. The job runs on every node, but acts only on the leader, and only for stages that
- * have evidence gates or come directly before such a stage. It shares no queue with the
- * verification for promotions. */
+/* Keeps the evidence of the images in stages verified (promotion/evaluation/evidence_due.h), so
+ * that their reports can be shown and searched, and their gates decided. A stored verification
+ * expires, and is void when the pipeline's keys change. The job runs on every node, but acts only
+ * on the leader. It shares no queue with the verification for promotions. */
 
 struct stage_verifier;
 struct worker;

@@ -23,6 +23,7 @@
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unlisted_tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -89,6 +90,12 @@ static json_t *ends_json(const struct listing *listing, struct bytes tag)
     return ends_ms > 0 ? json_of_time(ends_ms) : NULL;
 }
 
+/* NULL: the registry's tag list has the tag. */
+static json_t *unlisted_json(const struct listing *listing, struct bytes tag)
+{
+    return tag_is_unlisted(listing->txn, listing->repository, tag) ? json_true() : NULL;
+}
+
 static bool is_wanted(const struct listing *listing, struct bytes tag)
 {
     return !attachment_tag_is(tag) && text_contains(tag, listing->page.q);
@@ -138,8 +145,9 @@ static bool meets_image(struct listing *listing, struct bytes name)
 
 static json_t *grouped_tag_json(const struct listing *listing, struct bytes tag)
 {
-    return json_pack("{s:o, s:b, s:o*}", "tag", json_of_text(tag), "is_match",
-                     (int)is_wanted(listing, tag), "ends", ends_json(listing, tag));
+    return json_pack("{s:o, s:b, s:o*, s:o*}", "tag", json_of_text(tag), "is_match",
+                     (int)is_wanted(listing, tag), "ends", ends_json(listing, tag), "is_unlisted",
+                     unlisted_json(listing, tag));
 }
 
 /* The tag that the entry is listed by comes first. */
@@ -174,14 +182,15 @@ static json_t *tag_json(struct listing *listing, struct bytes tag)
     if (catalog_tag_interval(listing->txn, listing->repository, tag, &now) != OK) {
         return json_null();
     }
-    entry = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "tag", json_of_text(tag),
-                      "digest", json_of_digest(&now.digest), "since",
+    entry = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*}", "tag",
+                      json_of_text(tag), "digest", json_of_digest(&now.digest), "since",
                       stamp_json(listing->txn, now.from_ms), "pushed", pushed_json(listing, tag),
                       "by", json_of_text(now.from_actor), "promotion",
                       json_of_text_or_null(now.from_promotion), "also_in",
                       also_in_json(listing->exchange, listing->txn, listing->repository, tag,
                                    &now.digest, ALSO_MAX),
-                      "ends", ends_json(listing, tag), "vulnerabilities",
+                      "ends", ends_json(listing, tag), "is_unlisted", unlisted_json(listing, tag),
+                      "vulnerabilities",
                       listing->scan != NULL ? image_scan_json(listing->scan, &now.digest) : NULL);
     image_measures_add(listing->txn, listing->repository, &now.digest, entry);
     if (listing->met != NULL) {
@@ -314,8 +323,10 @@ enum error tags_get(struct api_call *call)
                               .txn = call->txn,
                               .repository = call->name,
                               .type = api_query(call, "type")};
-    struct image_scan scan = {
-        .txn = call->txn, .repository = call->name, .now_ms = agreed_time_ms(call->worker)};
+    struct image_scan scan = {.txn = call->txn,
+                              .repository = call->name,
+                              .now_ms = agreed_time_ms(call->worker),
+                              .doubts_unverified = true};
     struct tags_state *state = call->state;
     struct pipeline *pipeline = NULL;
     struct bytes only = api_query(call, "tag");

@@ -16,6 +16,7 @@
 #include "node/http/exchange.h"
 #include "node/http/key_limits.h"
 #include "promotion/record/promotion.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/kinds.h"
@@ -160,6 +161,7 @@ static bool write_details(const struct listing *listing, const struct promotion 
     bool is_shown;
 
     exchange_view_access(listing->caller, listing->txn, &access);
+    sentence_restore_details(details);
     is_shown = promotion_hide_in_details(&access, promotion, details);
     if (is_shown && details != NULL) {
         json_write(out, details);

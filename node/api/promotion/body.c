@@ -64,14 +64,15 @@ static enum error parse_item(const json_t *item, size_t number, struct promotion
 static enum error parse_withdrawal(const json_t *item, size_t number,
                                    struct promotion_request_item *out, struct reason *why)
 {
-    static const char *const allowed[] = {"repo",        "digest",       "tag",
-                                          "delete_tags", "keep_release", NULL};
+    static const char *const allowed[] = {"repo",         "digest",  "tag", "delete_tags",
+                                          "keep_release", "release", NULL};
     char place[48];
     enum error error;
 
     snprintf(place, sizeof place, "withdraw, entry %zu", number + 1);
     error = parse_image(item, place, allowed, out, why);
     error = error != OK ? error : add_tags(item, "delete_tags", place, out, why);
+    error = error != OK ? error : document_text(item, place, "release", &out->release, why);
     return error != OK ? error
                        : document_bool(item, place, "keep_release", &out->keeps_release, why);
 }

@@ -37,10 +37,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-constexpr int COMMITS_MAX = 5;   /* Commits are repeated if the plan has changed. */
-constexpr int LAYERS_MS = 10000; /* How long a change waits for layers, unless it has a wait. */
-constexpr int CHECK_MS = 500;    /* A check of the files gets at least this long. */
-constexpr int VERIFIES_MAX = 3;  /* More evidence may arrive during a verification. */
+constexpr int COMMITS_MAX = 5;       /* Commits are repeated if the plan has changed. */
+constexpr int LAYERS_MS = 10000;     /* How long a change waits for layers, unless it has a wait. */
+constexpr int CHECK_MS = 500;        /* A check of the files gets at least this long. */
+constexpr int VAIN_VERIFIES_MAX = 2; /* The keys may change during a verification. */
 
 /* --- life ------------------------------------------------------------------------------------ */
 
@@ -296,7 +296,7 @@ static void answer(struct promotion_call *call, promotion_call_step again)
         send_answer(call, &taken);
         return;
     }
-    call->commits = call->verifications = 0;
+    call->commits = call->verifications = call->vain_verifications = 0;
     call->is_unreadable = false;
     again(call);
 }
@@ -307,7 +307,7 @@ static void verified_cb(struct verify *verify, size_t n_recorded)
 {
     struct promotion_call *call = verify->data;
 
-    (void)n_recorded;
+    call->vain_verifications += n_recorded == 0;
     promotion_call_resume(call, CALL_VERIFYING);
     call->next(call);
 }
@@ -318,7 +318,8 @@ bool promotion_call_find_evidence(struct promotion_call *call, struct catalog_tx
 {
     uint64_t now_ms = agreed_time_ms(exchange_worker(call->exchange));
 
-    if (promotion->state != PROMOTION_OPEN || call->verifications == VERIFIES_MAX) {
+    if (promotion->state != PROMOTION_OPEN || call->verifications == VERIFY_ROUNDS_MAX ||
+        call->vain_verifications == VAIN_VERIFIES_MAX) {
         return false;
     }
     evidence_wanted_release(&call->wanted);

@@ -107,10 +107,11 @@ struct promotion_call {
     struct promotion_answer answer;
     struct pull_check *check; /* While CHECKING; the timer limits the wait. */
     uv_timer_t timer;
-    uint64_t began_ms;      /* Monotonic. */
-    unsigned commits;       /* Proposed since the last sleep. */
-    unsigned verifications; /* Rounds so far; unreadable evidence is left to the leader. */
-    bool is_unreadable;     /* Its check of the files has not passed. */
+    uint64_t began_ms; /* Monotonic. */
+    unsigned commits;  /* Proposed since the last sleep. */
+    /* Rounds so far, and those that recorded nothing. Unreadable evidence is left to the leader. */
+    unsigned verifications, vain_verifications;
+    bool is_unreadable; /* Its check of the files has not passed. */
 };
 
 /* A running call, with the id from the path unless it creates the promotion. */

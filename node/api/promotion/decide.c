@@ -43,7 +43,7 @@ static void explain_refusal(const struct promotion_call *call, struct bytes id, 
             stage = pipeline_stage(pipeline, promotion.to);
         }
         if (stage != NULL) {
-            approvals_explain_groups(&txn, stage, exchange_actor(call->exchange), why);
+            approvals_explain_exclusion(&txn, stage, exchange_actor(call->exchange), why);
         }
         pipeline_release(pipeline);
         promotion_destroy(&promotion);

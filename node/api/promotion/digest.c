@@ -266,6 +266,7 @@ static json_t *holds_json(const struct about *about)
 static json_t *about_json(struct about *about, uint64_t size)
 {
     bool is_complete;
+    json_t *answer;
 
     about->intervals = about->naming = SEARCHED_MAX;
     about->repositories = json_array();
@@ -282,7 +283,7 @@ static json_t *about_json(struct about *about, uint64_t size)
     is_complete = !residence_is_cut(about) &&
                   json_array_size(about->repositories) < REPOSITORIES_MAX &&
                   json_array_size(about->releases) < RELEASES_LISTED_MAX;
-    return json_pack(
+    answer = json_pack(
         "{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "digest",
         json_of_digest(&about->digest), "size", (json_int_t)size, "repositories",
         about->repositories, "residence", about->residence, "promotions", about->promotions,
@@ -291,6 +292,8 @@ static json_t *about_json(struct about *about, uint64_t size)
         "followed", followed_promotions(about->exchange, about->txn, &about->digest), "leases",
         about->leases, "platform_evidence", about->evidence.platforms, "is_platform_evidence_cut",
         (int)about->evidence.is_cut, "is_complete", (int)is_complete, "releases", about->releases);
+    result_show_platform_checks(about->exchange, about->txn, &about->digest, BYTES_NONE, answer);
+    return answer;
 }
 
 enum error digest_get(struct api_call *call)

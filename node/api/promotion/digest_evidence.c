@@ -7,14 +7,14 @@
 #include "node/api/signature_check.h"
 #include "node/http/handler/naming.h"
 #include "promotion/evidence/evidence.h"
-#include "promotion/evidence/severity.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/image_walk.h"
-#include "promotion/record/scan_search.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/reports/severity.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 
@@ -67,7 +67,7 @@ static void add_content(json_t *entry, const struct evidence_fact *fact)
         counts = json_object();
         for (size_t i = 0; i < SEVERITIES; i++) {
             json_object_set_new(counts, severity_names[i],
-                                json_integer((json_int_t)scan_count(details, i)));
+                                json_integer((json_int_t)scan_summary_total(details, i)));
         }
         json_object_set_new(entry, "vulnerabilities", counts);
     }
@@ -182,8 +182,11 @@ static void add_platforms(struct catalog_txn *txn, struct bytes repository,
         findings_load(txn, repository, &cursor.at->digest, &cursor.parent->record,
                       &pipeline->trust_revision, now_ms, &findings);
         if (findings.n_attached > 0) {
+            size_t n_listed = findings.n_facts + findings.n_refusals + findings.n_unverified;
+
             add_findings(list_of_image(out->platforms, cursor.at), pipeline, &findings);
-            out->spent += findings.n_facts + findings.n_refusals + findings.n_unverified;
+            /* An attachment that turned out to be no evidence is not listed, but was looked up. */
+            out->spent += n_listed > findings.n_attached ? n_listed : findings.n_attached;
         }
         findings_release(&findings);
     }

@@ -19,8 +19,8 @@
 #include "promotion/record/revisions.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/list_changes.h"
-#include "promotion/releases/rollback.h"
-#include "promotion/releases/rollback_choice.h"
+#include "promotion/releases/restored_tags.h"
+#include "promotion/releases/rollback_preview.h"
 #include "promotion/scans/image_scan.h"
 #include "promotion/views/release_states.h"
 #include "store/catalog/access/rights.h"
@@ -155,13 +155,8 @@ static json_t *tag_json(struct catalog_txn *txn, const struct tags_view *in,
 /* The cost (struct image_scan) after which a page looks up no more scans. */
 constexpr size_t SCAN_COST_MAX = 8 * 1024 * 1024;
 
-/* Without blobs, reports are not merged, so a count is the highest one of any report. */
-static const json_t *skip_findings(struct scan_source *, const struct digest *)
-{
-    return NULL;
-}
-
-/* Add "vulnerability_counts", which is null if the image has no report. */
+/* Add "vulnerability_counts", which is null if the image has no report. The scan has no source, so
+ * each count is the highest of any report. */
 static void add_counts(struct image_scan *scan, const struct digest *digest, json_t *tag)
 {
     json_t *document;
@@ -175,6 +170,28 @@ static void add_counts(struct image_scan *scan, const struct digest *digest, jso
                         ? json_object_get(document, "counts")
                         : json_null());
     json_decref(document);
+}
+
+/* Adds the counts to the tags of a prediction, and returns a new reference to it. */
+static json_t *with_counts(struct api_call *call, const struct pipeline *pipeline,
+                           json_t *repositories)
+{
+    struct image_scan scan = {
+        .txn = call->txn, .pipeline = pipeline, .now_ms = agreed_time_ms(call->worker)};
+    struct digest digest;
+
+    for (size_t i = 0; i < json_array_size(repositories); i++) {
+        const json_t *repository = json_array_get(repositories, i);
+        const json_t *tags = json_object_get(repository, "tags");
+
+        scan.repository = json_member_bytes(repository, "name");
+        for (size_t k = 0; k < json_array_size(tags); k++) {
+            if (digest_parse(json_member_bytes(json_array_get(tags, k), "digest"), &digest) == OK) {
+                add_counts(&scan, &digest, json_array_get(tags, k));
+            }
+        }
+    }
+    return json_incref(repositories);
 }
 
 /* *states is NULL for the first tag of a repository. */
@@ -194,11 +211,8 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
                                  struct environment_part part, enum selection selection,
                                  const struct rollback_choice *choice, struct list_page *page)
 {
-    struct scan_source summaries = {.findings = skip_findings};
-    struct image_scan scan = {.txn = call->txn,
-                              .pipeline = pipeline,
-                              .source = &summaries,
-                              .now_ms = agreed_time_ms(call->worker)};
+    struct image_scan scan = {
+        .txn = call->txn, .pipeline = pipeline, .now_ms = agreed_time_ms(call->worker)};
     json_t *repositories = json_array(), *tags = NULL;
     uint64_t index = catalog_txn_index(call->txn);
     struct bytes repository = BYTES_NONE;
@@ -261,7 +275,7 @@ enum error environment_get(struct api_call *call)
     struct list_page page = {.left = 0};
     struct pipeline *pipeline = NULL;
     struct rollback_choice choice = {.revision = 0};
-    json_t *survey = NULL, *chosen = NULL;
+    json_t *survey = NULL, *chosen = NULL, *predicted = json_array();
     enum error error = query_stage(call, &pipeline, &part.stage);
     bool is_planned;
 
@@ -271,22 +285,23 @@ enum error environment_get(struct api_call *call)
     if (error == OK && selection == RESTORED_TAGS && query_is(call->exchange, "choose", "true")) {
         error = rollback_read_choice(call, pipeline, page.after.number, &part, &choice, &chosen);
     }
-    is_planned = chosen == NULL || choice.revision != 0;
+    is_planned = chosen == NULL || choice.revision != 0 || choice.is_predicted;
     if (error == OK &&
         selection != RESTORED_TAGS) { /* A rollback needs only what is still there. */
         error = environment_check_kept(call->txn, &part, call->why);
     }
     if (error == OK && selection == RESTORED_TAGS && is_planned &&
         page.after.repository.size == 0) {
-        error = rollback_survey(call, pipeline, &part, &choice, &survey);
+        error = rollback_survey(call, pipeline, &part, &choice, predicted, &survey);
     }
     if (error == OK) {
         /* The current revision, even for an earlier instant. */
         uint64_t revision =
             promotion_stage_revision(call->txn, bytes_of_string(pipeline->name), call->name);
         json_t *repositories =
-            is_planned ? repositories_json(call, pipeline, part, selection, &choice, &page)
-                       : json_array();
+            is_planned && !choice.is_predicted
+                ? repositories_json(call, pipeline, part, selection, &choice, &page)
+                : with_counts(call, pipeline, predicted);
 
         list_page_end(call, &page,
                       json_pack("{s:s, s:s, s:I, s:I, s:b, s:o, s:o*, s:O*}", "pipeline",
@@ -296,6 +311,7 @@ enum error environment_get(struct api_call *call)
                                 (int)(selection != ALL_TAGS), "repositories", repositories,
                                 "rollback", survey, "choice", chosen));
     }
+    json_decref(predicted);
     json_decref(chosen);
     pipeline_release(pipeline);
     return error;

@@ -7,10 +7,10 @@
 #include "node/core/route.h"
 #include "node/http/exchange.h"
 #include "node/promoter/verify.h"
+#include "promotion/changes/import.h"
 #include "promotion/plans/plan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "store/catalog/table.h"
 
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@ static void made_cb(struct verify *verify, size_t n_recorded)
 {
     struct api_call *call = verify->data;
 
-    (void)n_recorded;
+    ((struct excerpts_state *)call->state)->has_recorded = n_recorded > 0;
     free(verify);
     if (exchange_route(call->exchange)->operation->change != NULL) {
         api_resume(call);
@@ -39,10 +39,12 @@ static void make(struct api_call *call)
 static bool begins_to_look(struct api_call *call)
 {
     struct excerpts_state *state = call->state;
-    bool is_first = !state->has_looked;
+    bool goes_on = state->n_rounds == 0 ||
+                   (state->has_recorded && state->n_rounds < VERIFY_ROUNDS_MAX);
 
-    state->has_looked = true;
-    return is_first && table_count(call->txn, TABLE_SCANS) > 0;
+    state->n_rounds++;
+    state->has_recorded = false;
+    return goes_on;
 }
 
 bool excerpts_are_awaited(struct api_call *call, const struct promotion *promotion,
@@ -86,4 +88,16 @@ void excerpts_prepare_trial(struct api_call *call, const struct pipeline *pipeli
         promotion_destroy(&promotion);
     }
     call->wait = state->wanted.n > 0 ? make : NULL;
+}
+
+bool excerpts_prepare_import(struct api_call *call, struct bytes source, struct bytes target)
+{
+    struct excerpts_state *state = call->state;
+
+    if (!begins_to_look(call)) {
+        return false;
+    }
+    import_find_unread(call->txn, source, target, &state->wanted);
+    call->wait = state->wanted.n > 0 ? make : NULL;
+    return call->wait != NULL;
 }

@@ -1,19 +1,21 @@
 #ifndef NODE_API_PROMOTION_EXCERPTS_H
 #define NODE_API_PROMOTION_EXCERPTS_H
 
+#include "base/bytes.h"
 #include "promotion/evaluation/evidence_wanted.h"
 
-/* For routes that only evaluate promotions: have the excerpts of scan results made that the gates
+/* For routes that only evaluate promotions: have the excerpts of scan reports made that the gates
  * lack (promotion/gates/scan_judge.h), so that the answer is final and not "wait". Excerpts
  * change no result, so even a read or a dry run may store them. The step that calls one of these
- * functions is called again afterwards; they look only once. */
+ * functions is called again afterwards; they look again for as long as that makes progress. */
 
 struct api_call;
 struct pipeline;
 
 /* The route's state. */
 struct excerpts_state {
-    bool has_looked;
+    unsigned n_rounds;
+    bool has_recorded; /* In the last round. */
     struct evidence_wanted wanted;
 };
 
@@ -24,5 +26,9 @@ bool excerpts_are_awaited(struct api_call *call, const struct promotion *promoti
 void excerpts_release(void *state);
 /* For a change step: all open promotions of a pipeline, under this proposed document. */
 void excerpts_prepare_trial(struct api_call *call, const struct pipeline *pipeline);
+/* For the change step of an import, which needs the forms of attachments' layers in the same way
+ * (promotion/record/layer_forms.h). If it
+ * returns true, the step must not write its command yet. */
+bool excerpts_prepare_import(struct api_call *call, struct bytes source, struct bytes target);
 
 #endif

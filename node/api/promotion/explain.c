@@ -20,6 +20,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/scans/scan_wanted.h"
 #include "promotion/views/view.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/access/account_name.h"
 
 #include <inttypes.h>
@@ -43,7 +44,7 @@ static void explain(struct api_call *call, struct promotion *promotion)
                              "summary", view_summary(promotion, &evaluation), "plan_hash",
                              json_of_digest(&promotion->plan_hash), "gates",
                              view_gates_in_full(call->txn, promotion, now_ms, &evaluation));
-    promotion_add_approvers(call->exchange, call->txn, promotion, &evaluation, call->answer);
+    promotion_add_advice(call->exchange, call->txn, promotion, &evaluation, call->answer);
     layers_explain(call->worker, &evaluation, call->answer);
     view_add_leaving(promotion, call->answer);
     withdrawn_describe(call->exchange, call->txn, promotion, call->answer);
@@ -132,7 +133,7 @@ static void add_place(const struct slowest *slowest, json_t *gate)
     const struct scan_place *place = &slowest->place;
     struct buffer detail;
 
-    buffer_init(&detail, (size_t)2 * GATE_TEXT_SIZE);
+    buffer_init(&detail, 2 * SENTENCE_SIZE);
     buffer_append(&detail, json_member_bytes(gate, "detail"));
     describe_place(slowest, &detail);
     json_object_set_new(gate, "detail", json_of_text(buffer_view(&detail)));

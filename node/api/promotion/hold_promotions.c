@@ -14,7 +14,7 @@
 #include "promotion/gates/gate.h"
 #include "promotion/holds/hold_check.h"
 #include "promotion/holds/holds.h"
-#include "promotion/lifecycle/displace.h"
+#include "promotion/lifecycle/supersede.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
@@ -102,7 +102,7 @@ static void add_order(struct lifting *lifting, const struct promotion *promotion
     if (gives_way && promotion_load(lifting->txn, bytes_of_string(id), &first) == OK) {
         json_object_set_new(
             entry, "follows",
-            json_boolean(displacement_spares(lifting->txn, lifting->stage, &first, promotion)));
+            json_boolean(supersede_spares(lifting->txn, lifting->stage, &first, promotion)));
         promotion_destroy(&first);
     }
 }

@@ -25,6 +25,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/platforms.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 /* The routes of freezes and quarantines. node/api/promotion/hold_rights.h decides who may use them.
@@ -124,14 +125,14 @@ static enum error read_freeze(const json_t *body, uint64_t now_ms, struct hold *
     return error != OK ? error : read_end(body, place, now_ms, out, why);
 }
 
-static enum error read_quarantine(const json_t *body, uint64_t now_ms, struct hold *out,
-                                  struct reason *why)
+static enum error read_quarantine(const json_t *body, unsigned level, uint64_t now_ms,
+                                  struct hold *out, struct reason *why)
 {
     static const char *const allowed[] = {"digest", "repositories", "mode", "reason",
                                           "until",  "for",          NULL};
     static const char *const modes[] = {"block-promotion", "block-pull", NULL};
     static const char place[] = "the quarantine";
-    size_t mode = 0;
+    size_t mode = level >= LEVEL_12 ? 1 : 0; /* All nodes of a cluster have the same default. */
     enum error error = document_check_members(body, place, allowed, NULL, why);
 
     if (error == OK) {
@@ -229,7 +230,8 @@ static enum error quarantine_post(struct api_call *call)
     struct quarantining *state = call->state;
     uint64_t now_ms = agreed_time_ms(call->worker);
     struct hold hold = {.kind = HOLD_QUARANTINE};
-    enum error error = read_quarantine(call->body, now_ms, &hold, call->why);
+    enum error error =
+        read_quarantine(call->body, catalog_level(call->txn), now_ms, &hold, call->why);
 
     if (error == OK && state->patterns == NULL) {
         error = find_patterns(call, &hold);

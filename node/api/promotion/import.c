@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/text/document.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/excerpts.h"
 #include "node/core/log_time.h"
 #include "node/http/remote_name.h"
 #include "promotion/changes/import.h"
@@ -34,9 +35,13 @@ enum error stage_import_post(struct api_call *call)
     if (error != OK) {
         return error;
     }
+    from = exchange_repository(call->exchange, from);
+    if (excerpts_prepare_import(call, from, repository)) {
+        return OK;
+    }
     promotion_id_make(agreed_stamp_ms(call->worker), promotion);
-    command_stage_import(call->command, call->id, call->actor, bytes_of_string(promotion),
-                         exchange_repository(call->exchange, from), repository);
+    command_stage_import(call->command, call->id, call->actor, bytes_of_string(promotion), from,
+                         repository);
     call->answer = json_pack("{s:s}", "promotion", promotion);
     return OK;
 }

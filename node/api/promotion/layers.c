@@ -11,6 +11,7 @@
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/evaluation/storage.h"
 #include "promotion/gates/gates.h"
+#include "promotion/wording/sentence.h"
 #include "raft/consensus.h"
 #include "store/catalog/placement.h"
 
@@ -100,16 +101,18 @@ void layers_explain(struct worker *worker, const struct evaluation *evaluation, 
         const struct gate_outcome *gate = &evaluation->gates[i];
         json_t *view = json_array_get(json_object_get(document, "gates"), i);
         const struct obstacle *obstacle = obstacle_of_gate(worker, gate);
+        char text[SENTENCE_SIZE];
 
         if (obstacle == NULL) {
             continue;
         }
-        json_object_set_new(view, "detail", json_sprintf("%s; but %s", gate->text, obstacle->text));
+        sentence_write(bytes_of_string(gate->text), text, sizeof text);
+        json_object_set_new(view, "detail", json_sprintf("%s; but %s", text, obstacle->text));
         json_object_set_new(view, "short", json_string(obstacle->text));
         json_object_set_new(view, "fix", json_string(obstacle->next));
         if (strcmp(evaluation->code, gate->code) == 0) {
             json_object_set_new(document, "summary",
-                                json_sprintf("gate %s: %s; but %s; %s", gate->id, gate->text,
+                                json_sprintf("gate %s: %s; but %s; %s", gate->id, text,
                                              obstacle->text, obstacle->next));
         }
     }

@@ -19,7 +19,7 @@
 #include "promotion/plans/linked.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/linked_view.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/wording/migrations/remedy.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 

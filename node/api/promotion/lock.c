@@ -9,6 +9,7 @@
 #include "node/api/operation.h"
 #include "node/api/read.h"
 #include "node/api/version_tags.h"
+#include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
@@ -16,6 +17,7 @@
 #include "promotion/releases/lockfile.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/name.h"
 
 #include <stdlib.h>
 
@@ -23,7 +25,8 @@
  * that a deployment gets all images of one revision. It has one image for each repository
  * (promotion/releases/lockfile.h). */
 
-constexpr int N_MAX = 10000; /* For ?n=. Without it, no image may be left out. */
+constexpr int N_MAX = 10000;    /* For ?n=. Without it, no image may be left out. */
+constexpr size_t NAMED_MAX = 4; /* Further services in a refusal. */
 constexpr int REGISTRY_MAX = 255;
 constexpr size_t LOCK_SIZE_MAX = 16 << 20;
 
@@ -44,6 +47,7 @@ struct lock {
     struct locked *images;
     size_t n, capacity;
     uint64_t max;
+    json_t *problems; /* The services that cannot be pinned, as the API shows them. */
 };
 
 static struct bytes short_name(const struct stage *stage, struct bytes repository)
@@ -60,6 +64,41 @@ static struct bytes short_name(const struct stage *stage, struct bytes repositor
     return bytes_slice(repository, i, repository.size);
 }
 
+static void add_problem(struct lock *lock, struct bytes repository, enum lockfile_outcome outcome,
+                        const struct lockfile_choice *choice)
+{
+    static const char *const codes[] = {[LOCKFILE_NO_TAG] = "NO_TAG",
+                                        [LOCKFILE_WITHDRAWN] = "WITHDRAWN",
+                                        [LOCKFILE_QUARANTINED] = "QUARANTINED"};
+    struct bytes tag = lock->rules.tag;
+    json_t *message;
+
+    if (outcome == LOCKFILE_NO_TAG) {
+        tag = tag.size > 0 ? tag : bytes_of_string(lock->part.stage->channel);
+        message = json_sprintf(BYTES_FMT " has no tag " BYTES_FMT
+                                         ": promote a release with --tag " BYTES_FMT
+                                         ", or add --partial",
+                               BYTES_ARG(repository), BYTES_ARG(tag), BYTES_ARG(tag));
+    } else if (outcome == LOCKFILE_QUARANTINED) {
+        message = json_sprintf(BYTES_FMT ":" BYTES_FMT
+                                         " is in quarantine: roll it back, or promote a fix",
+                               BYTES_ARG(repository), BYTES_ARG(choice->tag));
+    } else if (tag.size > 0) {
+        message = json_sprintf(
+            BYTES_FMT ":" BYTES_FMT " is withdrawn: promote another release with --tag " BYTES_FMT
+                      ", or add --partial",
+            BYTES_ARG(repository), BYTES_ARG(tag), BYTES_ARG(tag));
+    } else {
+        message = json_sprintf(
+            BYTES_FMT " has no release that is not withdrawn: promote one, add --partial, or "
+                      "retire the service with caisson image withdraw " BYTES_FMT " --delete-tags",
+            BYTES_ARG(repository), BYTES_ARG(repository));
+    }
+    json_array_append_new(lock->problems,
+                          json_pack("{s:o, s:s, s:o}", "repository", json_of_text(repository),
+                                    "code", codes[outcome], "message", message));
+}
+
 static void find_images(struct api_call *call, struct lock *lock)
 {
     struct environment_part part = lock->part;
@@ -68,15 +107,42 @@ static void find_images(struct api_call *call, struct lock *lock)
     for (; repository.size > 0 && lock->n < lock->max;
          repository = environment_next_repository(call->txn, &lock->part, repository)) {
         struct locked image = {repository, short_name(part.stage, repository)};
+        enum lockfile_outcome outcome;
 
         part.only = repository;
-        if (!exchange_may(call->exchange, ACTION_PULL, repository) ||
-            !lockfile_choose(call->txn, &part, &lock->rules, &image.choice)) {
-            continue;
+        outcome = exchange_may(call->exchange, ACTION_PULL, repository)
+                      ? lockfile_choose(call->txn, &part, &lock->rules, &image.choice)
+                      : LOCKFILE_OMITTED;
+        if (outcome == LOCKFILE_PINNED) {
+            lock->images = array_grow(lock->images, lock->n, &lock->capacity, sizeof *lock->images);
+            lock->images[lock->n++] = image;
+        } else if (outcome != LOCKFILE_OMITTED) {
+            add_problem(lock, repository, outcome, &image.choice);
         }
-        lock->images = array_grow(lock->images, lock->n, &lock->capacity, sizeof *lock->images);
-        lock->images[lock->n++] = image;
     }
+}
+
+/* A service that is missing from a lockfile would be deployed without a digest. */
+static enum error check_complete(struct api_call *call, const struct lock *lock)
+{
+    size_t n = json_array_size(lock->problems);
+    struct buffer others;
+    enum error error;
+
+    if (n == 0 || query_is(call->exchange, "partial", "true")) {
+        return OK;
+    }
+    buffer_init(&others, (NAMED_MAX + 1) * (size_t)(NAME_MAX_SIZE + 2));
+    for (size_t i = 1; i < n && i <= NAMED_MAX; i++) {
+        buffer_print(&others, ", %s",
+                     json_member_string(json_array_get(lock->problems, i), "repository"));
+    }
+    error = fail(call->why, ERROR_CONFLICT, "the lockfile cannot pin %s%s%s, because %s",
+                 json_member_string(json_array_get(lock->problems, 0), "repository"),
+                 buffer_string(&others), n > NAMED_MAX + 1 ? " and others" : "",
+                 json_member_string(json_array_get(lock->problems, 0), "message"));
+    buffer_release(&others);
+    return error;
 }
 
 static void write_env_name(struct buffer *out, struct bytes name)
@@ -139,35 +205,6 @@ static enum error write_text(struct api_call *call, const struct lock *lock)
     return buffer_status(out) == OK ? OK : ERROR_TOO_LARGE;
 }
 
-static json_t *warnings_json(const struct lock *lock)
-{
-    json_t *warnings = json_array();
-
-    for (size_t i = 0; i < lock->n; i++) {
-        const struct locked *image = &lock->images[i];
-        const struct lockfile_choice *choice = &image->choice;
-        json_t *message;
-
-        if (choice->is_withdrawn) {
-            message = json_sprintf(BYTES_FMT ":" BYTES_FMT " is pinned although it is withdrawn, "
-                                             "because no other release has %s tag",
-                                   BYTES_ARG(image->repository), BYTES_ARG(choice->tag),
-                                   lock->rules.tag.size > 0 ? "this" : "a");
-        } else if (choice->leader[0] != '\0') {
-            message = json_sprintf(
-                BYTES_FMT ":" BYTES_FMT " is pinned because it entered last, but %s leads",
-                BYTES_ARG(image->repository), BYTES_ARG(choice->tag), choice->leader);
-        } else {
-            continue;
-        }
-        json_array_append_new(
-            warnings,
-            json_pack("{s:o, s:s, s:o}", "repository", json_of_text(image->repository), "code",
-                      choice->is_withdrawn ? "WITHDRAWN" : "NOT_LEADING", "message", message));
-    }
-    return warnings;
-}
-
 static json_t *lock_json(struct api_call *call, const struct lock *lock,
                          const struct pipeline *pipeline)
 {
@@ -196,13 +233,13 @@ static json_t *lock_json(struct api_call *call, const struct lock *lock,
         }
         json_array_append_new(images, entry);
     }
-    return json_pack("{s:s, s:s, s:o, s:I, s:o, s:o, s:b, s:o}", "pipeline", pipeline->name,
-                     "stage", lock->part.stage->name, "revision",
-                     revision != ENVIRONMENT_REVISION_UNKNOWN ? json_integer((json_int_t)revision)
-                                                              : json_null(),
-                     "raft_index", (json_int_t)catalog_txn_index(call->txn), "registry",
-                     json_of_text(lock->registry), "images", images, "leading",
-                     (int)lock->rules.wants_leader, "warnings", warnings_json(lock));
+    return json_pack(
+        "{s:s, s:s, s:o, s:I, s:o, s:o, s:b, s:b, s:O}", "pipeline", pipeline->name, "stage",
+        lock->part.stage->name, "revision",
+        revision != ENVIRONMENT_REVISION_UNKNOWN ? json_integer((json_int_t)revision) : json_null(),
+        "raft_index", (json_int_t)catalog_txn_index(call->txn), "registry",
+        json_of_text(lock->registry), "images", images, "leading", (int)(lock->rules.tag.size == 0),
+        "is_complete", (int)(json_array_size(lock->problems) == 0), "warnings", lock->problems);
 }
 
 /* The cluster's address: host, host:port, or with a path. */
@@ -247,21 +284,14 @@ static enum error read_query(struct api_call *call, struct lock *lock)
                     "registry must be where images are pulled from: a host, and a port");
     }
     lock->rules.tag = api_query(call, "tag");
-    lock->rules.wants_leader = query_is(call->exchange, "leading", "true");
-    if (exchange_query(call->exchange, "leading", 0, &value) && !lock->rules.wants_leader &&
-        !bytes_equal_string(value, "false")) {
-        return fail(call->why, ERROR_INVALID, "leading must be true or false");
-    }
-    if (lock->rules.wants_leader && lock->rules.tag.size > 0) {
-        return fail(call->why, ERROR_INVALID, "specify either tag or leading, not both");
-    }
+    lock->rules.now_ms = agreed_time_ms(call->worker);
     return api_query_uint(call, "n", UINT64_MAX, N_MAX, &lock->max);
 }
 
 enum error environment_lock(struct api_call *call)
 {
     struct pipeline *pipeline = NULL;
-    struct lock lock = {.n = 0};
+    struct lock lock = {.problems = json_array()};
     enum error error = read_query(call, &lock);
 
     error = error != OK ? error : query_stage(call, &pipeline, &lock.part.stage);
@@ -273,12 +303,16 @@ enum error environment_lock(struct api_call *call)
     error = error != OK ? error : environment_check_kept(call->txn, &lock.part, call->why);
     if (error == OK) {
         find_images(call, &lock);
+        error = check_complete(call, &lock);
+    }
+    if (error == OK) {
         if (lock.format == LOCK_JSON) {
             call->answer = lock_json(call, &lock, pipeline);
         } else {
             error = write_text(call, &lock);
         }
     }
+    json_decref(lock.problems);
     free(lock.images);
     pipeline_release(pipeline);
     return error;

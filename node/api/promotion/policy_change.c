@@ -97,8 +97,8 @@ static json_t *change_json(const struct showing *showing, const struct policy_ch
         "time", stamp_json(txn, change->time_ms), "until",
         json_of_time(policy_change_end(txn, change)), "people", policy_change_people(change),
         "agreed", (json_int_t)policy_change_count(txn, change, rule), "wanted",
-        (json_int_t)rule->min, "may", may_json(txn, change, rule, showing->actor), "document",
-        shown_document(showing, document));
+        (json_int_t)policy_change_quorum(txn, showing->in_force), "may",
+        may_json(txn, change, rule, showing->actor), "document", shown_document(showing, document));
     enum replacement replacement =
         showing->is_whole ? change_find_replacement(txn, showing->in_force, change, showing->now_ms)
                           : REPLACES_UNKNOWN;

@@ -60,7 +60,7 @@ extern const struct route routes_promotion[];
  *   GET    /api/v1/statuses          ?digest=&repository=: {"digest", "statuses": [...]}
  *   POST   /api/v1/holds             {"pipeline", "stage", "repositories": GLOB, "reason", "until":
  *                                    "2099-12-24T00:00:00Z" or "for": "4h"}; 201 {"id"}
- *   POST   /api/v1/quarantines       {"digest", "mode": "block-promotion" | "block-pull", "reason",
+ *   POST   /api/v1/quarantines       {"digest", "mode": "block-pull" | "block-promotion", "reason",
  *                                    "until" or "for"}; 201 {"id"}
  *   GET    /api/v1/holds             {"holds": [...]}, of both kinds
  *   DELETE /api/v1/holds/{id}        ?reason=: lift one of either kind; 204 */
@@ -103,6 +103,7 @@ enum error environment_get(struct api_call *call);
 enum error environment_diff(struct api_call *call);
 enum error environment_history(struct api_call *call);
 enum error environment_lock(struct api_call *call);
+enum error withdrawn_tags_list(struct api_call *call);
 enum error digest_get(struct api_call *call);
 enum error audit_get(struct api_call *call);
 enum error activity_get(struct api_call *call);

@@ -13,12 +13,12 @@
 #include "node/http/handler/cluster_key.h"
 #include "node/http/handler/envelope.h"
 #include "node/scans/blob_load.h"
-#include "promotion/evidence/scan_blobs.h"
 #include "promotion/record/kept_scans.h"
 #include "promotion/record/promotion.h"
 #include "promotion/record/signing_key.h"
+#include "promotion/reports/scan_report.h"
 #include "promotion/views/view.h"
-#include "store/catalog/scans/scans.h"
+#include "store/catalog/scans/scan_blob.h"
 
 /* GET /promotions/{id}/receipt: the effects and reasons of a committed promotion, as an in-toto
  * statement in a DSSE envelope, signed with the cluster's key (which the first receipt creates).
@@ -166,7 +166,7 @@ static void findings_loaded_cb(struct manifest_load *load, enum error error, str
     state->error = error;
     if (error == OK) {
         call->content_type = "application/json";
-        buffer_init(&call->content, SCAN_BLOB_MAX);
+        buffer_init(&call->content, SCAN_REPORT_MAX);
         buffer_append(&call->content, content);
     }
     api_resume_view(call);
@@ -182,7 +182,7 @@ static void load_findings(struct api_call *call)
 
 static enum error fail_unloaded(struct api_call *call, const struct digest *digest)
 {
-    if (!scan_is_lost(call->txn, &(struct kept_result){.findings = *digest})) {
+    if (!scan_blob_is_lost(call->txn, digest)) {
         return fail(call->why, ERROR_UNAVAILABLE,
                     "no node can provide these findings now; try again");
     }

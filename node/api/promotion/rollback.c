@@ -15,13 +15,17 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/idempotency.h"
+#include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
-#include "promotion/releases/rollback.h"
-#include "promotion/releases/rollback_choice.h"
+#include "promotion/releases/migrations/rollback.h"
+#include "promotion/releases/restored_tags.h"
+#include "promotion/releases/rollback_preview.h"
+#include "promotion/releases/survivors.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/stamps.h"
 
 #include <stdio.h>
 
@@ -60,10 +64,17 @@ static const char *find_earlier(struct api_call *call, const struct rollback_wis
     return json_array_size(ids) > 0 ? "repeated" : NULL;
 }
 
+static void add_survivor(void *data, const struct survivor *survivor)
+{
+    json_array_append_new(data, json_pack("{s:o, s:o}", "channel",
+                                          json_of_text_or_null(survivor->channel), "release",
+                                          json_of_text_or_null(survivor->release)));
+}
+
 static void describe_named(struct api_call *call, const struct rollback_wish *wish,
                            const struct rollback_choice *choice, json_t *out)
 {
-    json_t *tags = json_array(), *waiting = json_array();
+    json_t *tags = json_array(), *waiting = json_array(), *served = json_array();
     struct promotion open;
     struct bytes tag, id;
 
@@ -83,7 +94,10 @@ static void describe_named(struct api_call *call, const struct rollback_wish *wi
             promotion_destroy(&open);
         }
     }
-    json_object_update_new(out, json_pack("{s:o, s:o}", "tags", tags, "waiting", waiting));
+    survivors_find(call->txn, wish->stage, wish->repository, wish->release, add_survivor, served);
+    json_object_update_new(out, json_pack("{s:o, s:o, s:o, s:s*}", "tags", tags, "waiting", waiting,
+                                          "still_served", served, "name",
+                                          choice->name[0] != '\0' ? choice->name : NULL));
 }
 
 static enum error check_wish(const struct rollback_wish *wish, struct bytes key, struct reason *why)
@@ -137,9 +151,9 @@ enum error rollback_read_choice(struct api_call *call, const struct pipeline *pi
         error = environment_of_revision(call->txn, pipeline, part->stage, choice->revision,
                                         &part->instant, call->why);
     }
-    *out = json_pack("{s:s?, s:I, s:o, s:o}", "outcome", outcome, "revision",
-                     (json_int_t)choice->revision, "repository", json_of_text_or_null(part->only),
-                     "promotions", ids);
+    *out = json_pack("{s:s?, s:b, s:I, s:o, s:o}", "outcome", outcome, "is_predicted",
+                     (int)choice->is_predicted, "revision", (json_int_t)choice->revision,
+                     "repository", json_of_text_or_null(part->only), "promotions", ids);
     if (error == OK && wish.release.size > 0) {
         describe_named(call, &wish, choice, *out);
     }
@@ -192,7 +206,7 @@ struct survey {
     struct bytes repository; /* The last one seen. */
     bool is_visible, has_hidden;
     struct sample newer, left, blocked;
-    json_t *restored, *withdrawn;
+    json_t *restored, *withdrawn, *repositories;
     json_t *newer_tags; /* NULL: the caller has not asked for all of them. */
 };
 
@@ -348,6 +362,129 @@ static enum error survey_releases(struct survey *survey, const struct environmen
     return OK;
 }
 
+/* --- a rollback that only names what is bad --------------------------------------------------- */
+
+static json_t *predicted_tag_json(const struct tags_view *in, const struct promotion_item *item,
+                                  struct bytes name)
+{
+    struct tag_interval then = {.tag = name, .digest = item->root};
+    bool has_led = tag_last_named(in->txn, in->repository, name, &item->root, &then);
+    json_t *tag = json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "name", json_of_text(name), "digest",
+                            json_of_digest(&item->root), "since",
+                            has_led ? stamp_json(in->txn, then.from_ms) : json_null(), "by",
+                            json_of_text(has_led ? then.from_actor : BYTES_LITERAL("")),
+                            "promotion",
+                            json_of_text(has_led ? then.from_promotion : BYTES_LITERAL("")),
+                            "version", image_version_json(in, &item->root));
+
+    rollback_describe_move(in, &(struct tag_interval){.tag = name, .digest = item->root}, tag);
+    return tag;
+}
+
+static bool plan_moves_tag(const struct promotion *plan, struct bytes tag)
+{
+    for (size_t i = 0; i < plan->n_items; i++) {
+        if (item_tag(&plan->items[i], tag) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An image that keeps an earlier release loses only the tags that it got after since_ms. */
+static void add_leaving_tags(struct survey *survey, const struct promotion *plan,
+                             const struct promotion_item *item, uint64_t since_ms)
+{
+    struct environment_tag tag = {.repository = item->target};
+    struct bytes name;
+
+    TAG_OF_FOR_EACH (name, survey->call->txn, item->target, &item->root) {
+        if (!attachment_tag_is(name) && !plan_moves_tag(plan, name) &&
+            catalog_tag_interval(survey->call->txn, item->target, name, &tag.interval) == OK &&
+            (!item->keeps_release || (since_ms != 0 && tag.interval.from_ms > since_ms))) {
+            add_newer_tag(survey, &tag);
+        }
+    }
+}
+
+static void add_prediction(struct survey *survey, const struct promotion *plan, uint64_t since_ms)
+{
+    struct access_view access;
+    const struct tags_view in = {survey->call->txn, &access, survey->repository};
+    json_t *tags = json_array();
+
+    exchange_view_access(survey->call->exchange, in.txn, &access);
+    for (size_t i = 0; i < promotion_size(plan); i++) {
+        const struct promotion_item *item = &plan->items[i];
+        bool is_leaving = i >= plan->n_items, leaves_too = false;
+
+        for (size_t k = plan->n_items; k < promotion_size(plan); k++) {
+            leaves_too |= digest_equal(&plan->items[k].root, &item->root);
+        }
+        if (is_leaving || !leaves_too) {
+            add_release(survey, &item->root, !is_leaving);
+        }
+        for (size_t k = 0; k < item->n_tags; k++) {
+            json_array_append_new(tags, predicted_tag_json(&in, item, item->tags[k].name));
+        }
+        if (is_leaving) {
+            add_leaving_tags(survey, plan, item, since_ms);
+        }
+    }
+    if (json_array_size(tags) > 0) {
+        json_array_append_new(
+            survey->repositories,
+            json_pack("{s:o, s:O}", "name", json_of_text(in.repository), "tags", tags));
+    }
+    json_decref(tags);
+}
+
+/* A service whose only release came with the last change keeps it. */
+static void survey_predicted(struct survey *survey, const struct pipeline *pipeline,
+                             const struct environment_part *part)
+{
+    const struct rollback_wish wish = {.pipeline = pipeline, .stage = part->stage};
+    uint64_t since_ms = part->instant.is_now ? 0 : part->instant.time_ms;
+    struct catalog_txn *txn = survey->call->txn;
+    struct promotion plan;
+    struct bytes tag;
+
+    for (struct bytes name = environment_next_repository(txn, part, BYTES_NONE); name.size > 0;
+         name = environment_next_repository(txn, part, name)) {
+        bool is_possible = rollback_predict(txn, &wish, survey->choice, name, since_ms, &plan);
+
+        if (!is_visible(survey, name)) {
+            survey->has_hidden |= promotion_size(&plan) > 0;
+        } else if (is_possible) {
+            add_prediction(survey, &plan, since_ms);
+        } else {
+            TAG_OF_FOR_EACH (tag, txn, name, &plan.items[plan.n_items].root) {
+                sample_add(&survey->newer, name, tag);
+            }
+        }
+        promotion_destroy(&plan);
+    }
+}
+
+/* --- the survey ------------------------------------------------------------------------------- */
+
+static enum error survey_revision(struct survey *survey, const struct environment_part *part)
+{
+    struct environment_tag tag;
+    enum error error = OK;
+
+    ENVIRONMENT_FOR_EACH (tag, survey->call->txn, part) {
+        error = rollback_covers(survey->call, survey->choice, &tag)
+                    ? survey_then(survey, part->stage, &tag)
+                    : OK;
+        if (error != OK) {
+            return error;
+        }
+    }
+    error = survey_newer(survey, part);
+    return error != OK ? error : survey_releases(survey, part);
+}
+
 static json_t *releases_json(const struct survey *survey, const struct pipeline *pipeline,
                              const struct stage *stage)
 {
@@ -364,29 +501,26 @@ static json_t *releases_json(const struct survey *survey, const struct pipeline 
 
 enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
                            const struct environment_part *part,
-                           const struct rollback_choice *choice, json_t **out)
+                           const struct rollback_choice *choice, json_t *repositories, json_t **out)
 {
     struct survey survey = {
         .call = call,
         .choice = choice,
+        .repositories = repositories,
         .newer.tags = json_array(),
         .left.tags = json_array(),
         .blocked.tags = json_array(),
         .restored = json_array(),
         .withdrawn = json_array(),
         .newer_tags = query_is(call->exchange, "delete_tags", "true") ? json_array() : NULL};
-    struct environment_tag tag;
     enum error error = OK;
 
     *out = NULL;
-    ENVIRONMENT_FOR_EACH (tag, call->txn, part) {
-        error = rollback_covers(call, choice, &tag) ? survey_then(&survey, part->stage, &tag) : OK;
-        if (error != OK) {
-            break;
-        }
+    if (choice->is_predicted) {
+        survey_predicted(&survey, pipeline, part);
+    } else {
+        error = survey_revision(&survey, part);
     }
-    error = error != OK ? error : survey_newer(&survey, part);
-    error = error != OK ? error : survey_releases(&survey, part);
     if (error == OK) {
         *out = json_pack("{s:o, s:o, s:o, s:b, s:o}", "newer", sample_json(&survey.newer), "left",
                          sample_json(&survey.left), "barred", sample_json(&survey.blocked),

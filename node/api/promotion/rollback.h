@@ -32,10 +32,13 @@ bool rollback_covers(struct api_call *call, const struct rollback_choice *choice
  *
  * The member "releases" has what else it would change: "restored", "withdrawn", "stops",
  * "holds_automatic", "preview_index" and "revision_is_chosen". With ?delete_tags=true, it also has
- * all "newer_tags". */
+ * all "newer_tags".
+ *
+ * If the choice is predicted, the tags that would move are appended to `repositories`. */
 enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
                            const struct environment_part *part,
-                           const struct rollback_choice *choice, json_t **out);
+                           const struct rollback_choice *choice, json_t *repositories,
+                           json_t **out);
 
 /* Describe the move of a tag that a rollback restores to the interval `then`. Adds to the object:
  *

@@ -14,7 +14,6 @@
 #include "promotion/record/promotion.h"
 #include "promotion/views/topic.h"
 #include "promotion/views/view.h"
-#include "promotion/wording/remedy.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
@@ -262,11 +261,9 @@ static void hide_in_gate(const struct sight *sight, json_t *gate, json_t *docume
     if (!is_shown) {
         reduce_gate(gate);
     }
-    /* These two are collected from all images, whichever of them the detail is about. */
+    /* The evidence and the steps are collected from all images, whichever the detail is about. */
     json_object_del(gate, "evidence");
-    if (json_object_get(gate, "fixes") != NULL) {
-        view_replace_steps(sight->txn, &sight->part, sight->now_ms, gate);
-    }
+    view_narrow_gate(sight->txn, &sight->part, sight->now_ms, !is_shown, gate);
 }
 
 static void hide_what_people_wrote(json_t *document)
@@ -310,7 +307,7 @@ void promotion_hide_texts(struct exchange *exchange, struct catalog_txn *txn,
         replace(document, "end_reason", promotion->code);
     }
     free(sight.part.items);
-    remedy_reword_promotion(document); /* Last, because the steps above may add stored texts. */
+    view_reword_former_gates(txn, promotion, document);
 }
 
 /* --- events and audit records ----------------------------------------------------------------- */

@@ -33,8 +33,9 @@ bool promotion_is_all_visible(const struct exchange *exchange, struct catalog_tx
                               const struct promotion *promotion);
 
 /* Replace the texts that the caller may not see in a document with any members of view_promotion(),
- * and then add the current wording of the others (promotion/wording/remedy.h). Every document with
- * the gates of view_add_briefs() must pass through here. It changes nothing but the document. */
+ * and then add the current wording of the others (promotion/wording/migrations/remedy.h). Every
+ * document with the gates of view_add_briefs() must pass through here. It changes nothing but the
+ * document. */
 void promotion_hide_texts(struct exchange *exchange, struct catalog_txn *txn,
                           const struct promotion *promotion, json_t *document);
 /* The promotion's reason, or a text that says why it is not shown. The caller owns it. */

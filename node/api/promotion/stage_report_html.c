@@ -6,8 +6,7 @@
 #include "base/bytes.h"
 #include "base/controls.h"
 #include "base/json.h"
-#include "promotion/evidence/severity.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/reports/severity.h"
 
 #include <string.h>
 
@@ -154,7 +153,6 @@ static void add_result(struct buffer *out, const json_t *outcome)
 static void add_gate(struct buffer *out, const json_t *gate)
 {
     const char *detail = json_member_string(gate, "detail");
-    char text[REMEDY_SIZE];
 
     add(out, gate,
         json_equal(json_object_get(gate, "id"), json_object_get(gate, "type"))
@@ -163,7 +161,7 @@ static void add_gate(struct buffer *out, const json_t *gate)
     add_result(out, gate);
     if (detail != NULL && detail[0] != '\0') {
         buffer_append_string(out, "<br>");
-        add_text(out, bytes_of_string(remedy_reword_detail(detail, text, sizeof text)));
+        add_text(out, bytes_of_string(detail));
     }
 }
 
@@ -231,7 +229,13 @@ static void add_scan(struct buffer *out, const json_t *scan)
         return;
     }
     add_result(out, scan);
-    buffer_append_string(out, json_array_size(reports) == 0 ? "<br>The gate had no report." : "");
+    if (json_array_size(reports) == 0) {
+        /* Only recent reports are listed, although the findings of an old one also fail the gate.
+         */
+        buffer_append_string(out, is(scan, "code", "SCAN_OUTDATED")
+                                      ? "<br>The report was too old, or its time was unreadable."
+                                      : "<br>The gate had no recent report.");
+    }
     for (size_t i = 0; i < json_array_size(reports); i++) {
         add_scan_report(out, json_array_get(reports, i));
     }

@@ -231,6 +231,7 @@ json_t *stage_report_release(struct catalog_txn *txn, const struct promotion *pr
                            promotion->n_items == PROMOTION_ITEMS_MAX;
 
     json_object_del(release, "moved"); /* It repeats the tags of the items, at length. */
+    view_reword_former_gates(txn, promotion, release);
     if (scans != NULL) {
         json_object_update_new(release, scans);
     }

@@ -175,6 +175,7 @@ static enum error statuses_list(struct api_call *call)
                   digest_is_readable(call->exchange, call->txn, &digest)
                       ? result_checks_json(call->exchange, call->txn, &digest, repository)
                       : json_array());
+    result_show_platform_checks(call->exchange, call->txn, &digest, repository, call->answer);
     return OK;
 }
 

@@ -80,13 +80,13 @@ static void add_versions(struct catalog_txn *txn, const struct access_view *acce
     json_object_set_new(view, "version", version);
 }
 
-void promotion_add_approvers(struct exchange *exchange, struct catalog_txn *txn,
-                             const struct promotion *promotion, const struct evaluation *evaluation,
-                             json_t *document)
+void promotion_add_advice(struct exchange *exchange, struct catalog_txn *txn,
+                          const struct promotion *promotion, const struct evaluation *evaluation,
+                          json_t *document)
 {
-    view_add_approvers(txn, promotion, agreed_time_ms(exchange_worker(exchange)), evaluation,
-                       exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE),
-                       json_object_get(document, "gates"));
+    view_add_advice(txn, promotion, agreed_time_ms(exchange_worker(exchange)), evaluation,
+                    exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE),
+                    json_object_get(document, "gates"));
 }
 
 /* For an open promotion, after its evaluation. */
@@ -103,7 +103,7 @@ static void add_for_caller(struct exchange *exchange, struct catalog_txn *txn,
     }
     view_add_briefs(txn, stage, promotion, agreed_time_ms(exchange_worker(exchange)), evaluation,
                     json_object_get(document, "gates"));
-    promotion_add_approvers(exchange, txn, promotion, evaluation, document);
+    promotion_add_advice(exchange, txn, promotion, evaluation, document);
     if (promotion->id.size > 0) { /* Not a dry run. */
         promotion_you_find(exchange, txn, stage, promotion, evaluation, &you);
         json_object_set_new(document, "you", promotion_you_json(&you));
@@ -190,7 +190,7 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
         json_object_set_new(document, "plan_number", json_integer((json_int_t)promotion->plans));
     }
     if (promotion->state != PROMOTION_OPEN && promotion->state != PROMOTION_COMMITTED) {
-        json_object_set_new(document, "end_reason", json_of_text(promotion->text));
+        json_object_set_new(document, "end_reason", view_stored_text(promotion));
     }
     if (promotion->linked.size > 0) {
         add_linked(exchange, txn, promotion, document);

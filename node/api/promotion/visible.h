@@ -22,11 +22,12 @@ struct promotion_item;
 json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *txn,
                                const struct promotion *promotion,
                                const struct evaluation *evaluation);
-/* In a document's "gates", say who can still approve. Everybody sees the names that
- * the pipeline lists, but only administrators see other users and the members of groups. */
-void promotion_add_approvers(struct exchange *exchange, struct catalog_txn *txn,
-                             const struct promotion *promotion, const struct evaluation *evaluation,
-                             json_t *document);
+/* In a document's "gates", say who can still approve and where to attach evidence. Everybody sees
+ * the names that the pipeline lists, but only administrators see other users and the members of
+ * groups. */
+void promotion_add_advice(struct exchange *exchange, struct catalog_txn *txn,
+                          const struct promotion *promotion, const struct evaluation *evaluation,
+                          json_t *document);
 
 /* The version of a visible item's image (node/api/version_tags.h): by its tags in the target, else
  * by those in the source; null if the caller may see none. The caller owns it. */

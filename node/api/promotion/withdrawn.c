@@ -8,9 +8,12 @@
 #include "promotion/evaluation/release_check.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
-#include "promotion/releases/kept_tags.h"
+#include "promotion/releases/migrations/kept_tags.h"
+#include "promotion/releases/release_tags.h"
 #include "promotion/releases/withdrawals.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
 
@@ -163,15 +166,52 @@ static void add_kept_tag(void *data, struct bytes repository, struct bytes tag, 
     }
 }
 
+/* A channel without an earlier release stays on the withdrawn image. */
+static void add_kept_channels(struct catalog_txn *txn, const struct stage *stage,
+                              const struct promotion *rollback, size_t index, json_t *tags)
+{
+    const struct promotion_item *item = &rollback->items[index];
+    const struct withdrawal withdrawal = withdrawal_find(txn, item->target, &item->root);
+    bool is_open = rollback->state == PROMOTION_OPEN;
+    struct bytes channels[KEPT_TAGS_MAX];
+    size_t n;
+
+    if (index < rollback->n_items || item->keeps_release ||
+        !(is_open || withdrawal_is_in_force(&withdrawal))) {
+        return;
+    }
+    n = release_channels_of(txn, stage, item->target, &item->root, channels, KEPT_TAGS_MAX);
+    for (size_t i = 0; i < n; i++) {
+        bool is_planned = false;
+
+        for (size_t k = 0; k < promotion_size(rollback) && is_open; k++) {
+            is_planned |= bytes_equal(rollback->items[k].target, item->target) &&
+                          item_tag(&rollback->items[k], channels[i]) != NULL;
+        }
+        if (!is_planned) {
+            add_kept_tag(tags, item->target, channels[i], true);
+        }
+    }
+}
+
 static json_t *kept_tags_json(struct catalog_txn *txn, const struct access_view *access,
                               const struct stage *stage, const struct promotion *rollback)
 {
+    /* An earlier rollback has left its tags in the list. */
+    bool hides_tags = catalog_level(txn) >= LEVEL_12 &&
+                      (rollback->state == PROMOTION_OPEN ||
+                       rollback->committed_ms > catalog_level_since(txn, LEVEL_12));
     json_t *tags = json_array();
 
     for (size_t i = 0; i < promotion_size(rollback) && json_array_size(tags) < KEPT_TAGS_MAX; i++) {
         const struct promotion_item *item = &rollback->items[i];
 
-        if (promotion_begins_target(rollback, i) && promotion_item_is_visible(access, item)) {
+        if (!promotion_item_is_visible(access, item)) {
+            continue;
+        }
+        if (hides_tags) {
+            add_kept_channels(txn, stage, rollback, i, tags);
+        } else if (promotion_begins_target(rollback, i)) {
             kept_tags_find(txn, stage, item->target, rollback, add_kept_tag, tags);
         }
     }

@@ -28,7 +28,8 @@ json_t *withdrawn_stops_json(const struct exchange *exchange, struct catalog_txn
                              const json_t *withdrawn);
 
 /* Complete the view of a rollback. In "withdrawn" and "deleted_tags", remove what the caller may
- * not see, and add versions. Add "kept_tags" (promotion/releases/kept_tags.h). While it is open,
+ * not see, and add versions. Add "kept_tags", which stay on withdrawn images and may still be
+ * deployed. While it is open,
  * add "stops", "is_withdrawn" for each release, and "undoes": the earlier rollbacks whose
  * withdrawals it ends. */
 void withdrawn_describe(const struct exchange *exchange, struct catalog_txn *txn,

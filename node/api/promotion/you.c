@@ -17,7 +17,7 @@
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "promotion/wording/remedy.h"
+#include "promotion/wording/migrations/remedy.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/stamps.h"
@@ -139,7 +139,7 @@ static void find_in_stage(struct bytes actor, struct catalog_txn *txn, const str
     out->may_approve = gates_check_approver(txn, stage, promotion, actor, true, &out->why_not) ==
                        OK;
     if (!out->may_approve) {
-        approvals_explain_groups(txn, stage, actor, &out->why_not);
+        approvals_explain_exclusion(txn, stage, actor, &out->why_not);
     }
     out->may_reject = out->may_approve ||
                       gates_check_approver(txn, stage, promotion, actor, false, &ignored) == OK;

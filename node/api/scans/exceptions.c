@@ -213,6 +213,7 @@ static enum error exception_put(struct api_call *call)
     struct put_body body;
     enum error error = body_read(call->name, call->body, &body, call->why);
 
+    error = error != OK ? error : exception_level_check(call->txn, &body.record, call->why);
     if (error == OK) {
         command_exception_put(call->command, call->id, call->actor, &body.record);
     }

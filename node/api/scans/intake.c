@@ -25,16 +25,17 @@
 #include "node/scans/blob_load.h"
 #include "node/scans/blob_save.h"
 #include "node/scans/queue.h"
-#include "promotion/evidence/evidence.h"
-#include "promotion/evidence/scan_blobs.h"
-#include "promotion/evidence/scan_list.h"
 #include "promotion/evidence/scan_result.h"
 #include "promotion/evidence/signature.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/scans/migrations/former_news.h"
+#include "promotion/scans/migrations/former_result.h"
 #include "promotion/scans/scan_changes.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
@@ -49,8 +50,6 @@
 static_assert(SCAN_PACKAGES_MAX <= (size_t)REPLICATE_SIZE_MAX, "lists are copied from memory");
 static_assert(SCAN_UNCHANGED_MAX <= SCAN_SAME_MAX, "one statement is one command");
 /* NOLINTNEXTLINE(misc-redundant-expression): equal today, but set apart. */
-static_assert(SCAN_INSTALLED_MAX <= SCAN_NAMES_MAX, "the row keeps them");
-/* NOLINTNEXTLINE(misc-redundant-expression): likewise. */
 static_assert(SCAN_CHANGES_MAX <= SCAN_NEWS_MAX, "the command carries them");
 
 /* The state of every route here begins with this. */
@@ -118,12 +117,14 @@ static enum error list_offer(struct api_call *call)
 {
     const struct list_state *list = call->state;
     const struct scanner_record scanner = scanner_of(call);
-    const struct claim claim = {list->replicate.holders, list->replicate.n_holders,
-                                list->replicate.as_of_ms, BYTES_NONE};
+    const struct scan_blob blob = {
+        list->digest,
+        list->size,
+        placement_slot_of_digest(&list->digest),
+        {list->replicate.holders, list->replicate.n_holders, list->replicate.as_of_ms, BYTES_NONE}};
 
-    command_scan_list(call->command, call->id, call->actor, &scanner, &list->sender.image,
-                      &list->digest, list->size, placement_slot_of_digest(&list->digest), &claim);
-    call->answer = json_pack("{s:o}", "packages", json_of_digest(&list->digest));
+    command_scan_list(call->command, call->id, call->actor, &scanner, &list->sender.image, &blob);
+    call->answer = json_pack("{s:o}", "packages", json_of_digest(&blob.digest));
     return OK;
 }
 
@@ -229,15 +230,17 @@ struct signed_state {
     enum error error;
     struct reason why;
     struct scan_reduced result;
-    struct buffer installed; /* The result's, which only borrows it. */
     struct scan_unchanged_list same;
-    /* A result is stored as blobs:
+    /* A result is stored as a blob:
      *
-     *   read it --> save the blobs --> load the findings before it --> compare --> propose */
+     *   read it --> save the blob --> load the report before it --> compare --> propose */
+    bool is_former; /* The cluster is below LEVEL_12. */
     bool is_saved;
     struct scan_save save;
-    struct digest before; /* Those findings; algorithm 0: there is no blob to load. */
-    struct buffer before_text, news;
+    /* The result before it. The digest has algorithm 0 if there is no blob to load, and the summary
+     * is empty if there is nothing to compare. */
+    struct digest before;
+    struct buffer before_summary, before_text, news;
     struct manifest_load load;
     struct pool_work comparison;
     struct api_call *call;
@@ -247,10 +250,9 @@ static void signed_release(void *data)
 {
     struct signed_state *state = data;
 
-    json_decref(state->result.details);
-    buffer_release(&state->installed);
+    scan_reduced_release(&state->result);
     free(state->same.images);
-    scan_save_release(&state->save);
+    buffer_release(&state->before_summary);
     buffer_release(&state->before_text);
     buffer_release(&state->news);
     memory_claim_end(&state->claim);
@@ -275,13 +277,9 @@ static void signed_read(void *data)
                 ? scan_result_read(statement, &sender->image, &state->result, &state->why)
                 : scan_same_read(statement, &state->same, &state->why);
     }
-    buffer_init(&state->installed, SCAN_INSTALLED_MAX);
-    buffer_append(&state->installed, state->result.installed);
     json_decref(statement);
-    if (state->error == OK && sender->image.algorithm != 0 &&
-        scan_save_prepare(&state->save, state->result.details, buffer_view(&state->installed)) !=
-            OK) {
-        state->error = fail(&state->why, ERROR_TOO_LARGE, "the findings are too large to store");
+    if (state->error == OK && sender->image.algorithm != 0 && state->is_former) {
+        former_result_make(&state->result);
     }
     memory_give_back(state->need);
 }
@@ -307,8 +305,8 @@ static enum error check_database(struct api_call *call, uint64_t built_ms)
                : OK;
 }
 
-/* The tree of the statement is gone before that of the findings before it is made. Beside either,
- * there are the reduced result and a few copies of the text. */
+/* The statement's tree and the rows that are made of it are gone before the two reports are opened.
+ * Beside either, there are a few copies of the text. */
 static size_t signed_need(struct api_call *call)
 {
     const struct sender *sender = call->state;
@@ -322,7 +320,7 @@ static size_t signed_need(struct api_call *call)
         catalog_blob(call->txn, &row.result.findings, &before) == OK && before.size > size) {
         size = (size_t)before.size;
     }
-    return 4 * size + json_tree_size_max(size, EVIDENCE_VALUES_MAX);
+    return 4 * size + json_tree_size_max(size, SCAN_VALUES_MAX);
 }
 
 static void claimed_cb(void *call)
@@ -352,6 +350,7 @@ static enum error signed_change(struct api_call *call, api_step write)
     }
     if (state->envelope.data == NULL) {
         state->envelope = call->text.size > 0 ? call->text : BYTES_LITERAL("");
+        state->is_former = catalog_level(call->txn) < LEVEL_12;
         call->work = signed_read;
         return OK;
     }
@@ -364,19 +363,25 @@ static enum error signed_change(struct api_call *call, api_step write)
 static void compare_work(struct pool_work *work)
 {
     struct signed_state *state = container_of(work, struct signed_state, comparison);
-    json_t *before = NULL, *changes;
+    struct scan_report *before = scan_report_open(buffer_view(&state->before_text));
+    struct scan_report *now = scan_report_open(buffer_view(&state->result.report));
+    json_t *summary = NULL, *changes;
 
-    if (scan_findings_parse(buffer_view(&state->before_text), &before) != OK) {
-        before = json_object();
+    CHECK(now != NULL);
+    (void)json_parse(buffer_view(&state->before_summary), SCAN_DETAILS_MAX, &summary, NULL);
+    changes = scan_changes(summary, before != NULL ? before : &(struct scan_report){}, now);
+    if (state->is_former) {
+        former_news_make(changes);
     }
-    changes = scan_changes(before, state->result.details);
     buffer_init(&state->news, SCAN_NEWS_MAX);
     if (json_array_size(changes) > 0) {
         json_write(&state->news, changes);
     }
     CHECK(buffer_status(&state->news) == OK);
     json_decref(changes);
-    json_decref(before);
+    json_decref(summary);
+    scan_report_close(now);
+    scan_report_close(before);
     memory_give_back(state->need);
 }
 
@@ -405,19 +410,20 @@ static void saved_cb(struct scan_save *save, enum error error, const struct reas
         api_resume(state->call);
     } else if (state->before.algorithm != 0) {
         scan_blob_load(state->call->worker, &state->load, &state->before, before_loaded_cb);
-    } else if (state->before_text.size > 0) {
+    } else if (state->before_summary.size > 0) {
         pool_start(&state->call->worker->loop, &state->comparison, compare_work, compared_cb);
     } else {
         api_resume(state->call);
     }
 }
 
-static void save_blobs(struct api_call *call)
+static void save_report(struct api_call *call)
 {
     struct signed_state *state = call->state;
 
     state->call = call;
-    scan_save_start(call->worker, &state->save, saved_cb);
+    scan_save_start(call->worker, &state->save, &state->result.digest,
+                    buffer_view(&state->result.report), saved_cb);
 }
 
 /* Note what the result is to be compared with. */
@@ -426,11 +432,15 @@ static void find_before(struct api_call *call)
     struct signed_state *state = call->state;
     struct scan_record row = scan_row_read(call->txn, &state->sender.image, call->actor);
 
-    buffer_init(&state->before_text, SCAN_BLOB_MAX);
-    if (row.result.findings.algorithm == 0) {
+    if (digest_equal(&row.result.findings, &state->result.digest)) {
+        return;
+    }
+    state->before = row.result.findings;
+    buffer_init(&state->before_summary, SCAN_DETAILS_MAX);
+    buffer_append(&state->before_summary, row.result.details);
+    buffer_init(&state->before_text, SCAN_REPORT_MAX);
+    if (state->before.algorithm == 0) {
         buffer_append(&state->before_text, row.result.details);
-    } else if (!digest_equal(&row.result.findings, &state->save.blobs.findings.digest)) {
-        state->before = row.result.findings;
     }
 }
 
@@ -445,6 +455,7 @@ static enum error result_write(struct api_call *call)
                                .n_packages = result->n_packages,
                                .package_list = result->packages};
     char fingerprint[DIGEST_TEXT_MAX];
+    struct buffer summary;
     enum error error;
 
     if (strcmp(result->tool, scanner_tool_names[scanner.tool]) != 0) {
@@ -457,14 +468,18 @@ static enum error result_write(struct api_call *call)
     }
     if (!state->is_saved) {
         find_before(call);
-        call->wait = save_blobs;
+        call->wait = save_report;
         return OK;
     }
-    digest_format(&result->findings, fingerprint);
+    digest_format(&result->fingerprint, fingerprint);
     kept.fingerprint = bytes_of_string(fingerprint);
-    kept.details = buffer_view(&state->save.summary);
+    buffer_init(&summary, SCAN_DETAILS_MAX);
+    json_write(&summary, result->summary);
+    CHECK(buffer_status(&summary) == OK); /* All its members have small limits. */
+    kept.details = buffer_view(&summary);
     command_scan_stored(call->command, call->id, call->actor, &scanner, &state->sender.image, &kept,
-                        &state->save.blobs, buffer_view(&state->news));
+                        &state->save.blob, buffer_view(&state->news));
+    buffer_release(&summary);
     return OK;
 }
 
@@ -489,8 +504,9 @@ static void result_answer(struct api_call *call)
     const struct signed_state *state = call->state;
 
     scan_queue_done(queue_of(call), call->actor, &state->sender.image);
-    exchange_answer_json(call->exchange, 200,
-                         json_pack("{s:o}", "findings", json_of_digest(&state->result.findings)));
+    exchange_answer_json(
+        call->exchange, 200,
+        json_pack("{s:o}", "findings", json_of_digest(&state->result.fingerprint)));
 }
 
 /* --- the same findings as before -------------------------------------------------------------- */

@@ -238,13 +238,14 @@ static void list_scanner(struct api_call *call, struct listing *listing)
     }
     json_array_append_new(
         listing->scanners,
-        json_pack("{s:o, s:s, s:I, s:o, s:o, s:b, s:I, s:I, s:I, s:o, s:b, s:b, s:o*}", "name",
+        json_pack("{s:o, s:s, s:I, s:o, s:o, s:b, s:I, s:I, s:I, s:I, s:o, s:b, s:b, s:o*}", "name",
                   json_of_text(view->scanner.name), "tool", scanner_tool_names[view->scanner.tool],
                   "workers", (json_int_t)totals.n_able, "absent_since",
                   json_of_time(totals.absent_since_ms), "database_time",
                   json_of_time(line->database_ms), "database_is_old", is_old, "waiting",
                   (json_int_t)totals.waiting, "running", (json_int_t)totals.running, "failed",
-                  (json_int_t)totals.failed, "oldest", json_of_time(totals.oldest_ms), "counting",
+                  (json_int_t)totals.failed, "upgrading", (json_int_t)totals.upgrades, "oldest",
+                  json_of_time(totals.oldest_ms), "counting",
                   !scan_scheduler_is_settled(view->scheduler), "more", listing->is_cut,
                   "blocked_by_old_workers", blocked));
 }

@@ -13,6 +13,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/content/reserved_names.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/table.h"
 
@@ -97,7 +98,7 @@ bool write_rule_allows(struct exchange *exchange, void (*handler)(struct exchang
     struct access_view view;
     struct write_rule rule;
     struct catalog_txn txn;
-    bool is_open, is_remote = false, has_receipts = false;
+    bool is_open, is_remote = false, is_set_aside = false;
     struct reason why;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
@@ -112,7 +113,8 @@ bool write_rule_allows(struct exchange *exchange, void (*handler)(struct exchang
                    " and accepts only promotions: push to the pipeline's first stage, then run "
                    "\"caisson promote\"",
                    BYTES_ARG(repository), BYTES_ARG(rule.stage), BYTES_ARG(rule.pipeline));
-        has_receipts = write_rule_is_of_receipts(&rule, repository, &why);
+        is_set_aside = write_rule_is_of_receipts(&rule, repository, &why) ||
+                       reserved_name_check(&txn, repository, &why) != OK;
     }
     catalog_read_end(&txn);
     if (is_open) {
@@ -123,7 +125,7 @@ bool write_rule_allows(struct exchange *exchange, void (*handler)(struct exchang
     }
     if (is_remote) {
         refuse_for_remote(exchange, repository);
-    } else if (has_receipts) {
+    } else if (is_set_aside) {
         exchange_fail(exchange, ERROR_DENIED, &why);
     } else {
         write_rule_refuse(exchange, why.text);

@@ -171,6 +171,26 @@ void choose_tags(const struct mirror_settings *settings, const json_t *list, str
     }
 }
 
+void choose_more_tags(const struct mirror_settings *settings, const json_t *list,
+                      struct tag_choice *choice)
+{
+    struct tag_choice *more = memory_zero(sizeof *more);
+    size_t n_before = choice->n;
+
+    choose_tags(settings, list, more);
+    for (size_t i = 0; i < more->n; i++) {
+        bool is_chosen = false;
+
+        for (size_t k = 0; k < n_before && !is_chosen; k++) {
+            is_chosen = bytes_equal(choice->tags[k], more->tags[i]);
+        }
+        if (!is_chosen && choice->n < MIRROR_TAGS_MAX) {
+            take(choice, more->tags[i]);
+        }
+    }
+    free(more);
+}
+
 enum error choice_check(const struct mirror_settings *settings, struct bytes repository,
                         const json_t *list, const struct tag_choice *choice, struct reason *why)
 {

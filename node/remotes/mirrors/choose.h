@@ -25,6 +25,9 @@ struct tag_choice {
  * with their images; if all tags are ".att", as for the receipts of a stage, all are chosen. */
 void choose_tags(const struct mirror_settings *settings, const json_t *list,
                  struct tag_choice *out);
+/* Adds what choose_tags() takes from another list, as far as the choice has room. */
+void choose_more_tags(const struct mirror_settings *settings, const json_t *list,
+                      struct tag_choice *choice);
 /* Fails if the choice is cut, or is empty in a repository that is named itself. Among those that a
  * pattern finds, some may well have no such tags. */
 enum error choice_check(const struct mirror_settings *settings, struct bytes repository,

@@ -21,6 +21,7 @@
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
 #include "node/remotes/answer.h"
+#include "node/remotes/cached.h"
 #include "node/remotes/images/image_fetch.h"
 #include "node/remotes/lists.h"
 #include "node/remotes/mirrors/choose.h"
@@ -475,6 +476,29 @@ static bool protect_new_tags(struct sync *sync)
     return is_needed;
 }
 
+/* A cached tag that the registry does not list may be a withdrawn release, which pods still run.
+ * The mirror keeps it, but it does not take the place of a listed one among the `newest`. */
+static void choose_from(struct sync *sync, json_t *listed)
+{
+    struct catalog_txn txn;
+    json_t *unlisted, *value;
+    const char *name;
+
+    catalog_read(sync->worker->catalog, &txn);
+    unlisted = cached_tags_missing_in(&txn, bytes_of_string(sync->plan.repository), listed);
+    catalog_read_end(&txn);
+    sync->list = json_copy(listed); /* It shares the names, which the choice borrows. */
+    choose_tags(&sync->settings, sync->list, &sync->choice);
+    json_object_foreach(unlisted, name, value)
+    {
+        json_array_append_new(sync->list, json_string(name));
+    }
+    if (json_object_size(unlisted) > 0) {
+        choose_more_tags(&sync->settings, sync->list, &sync->choice);
+    }
+    json_decref(unlisted);
+}
+
 static void tags_cb(struct remote_list *request)
 {
     struct sync *sync = request->data;
@@ -486,8 +510,7 @@ static void tags_cb(struct remote_list *request)
     } else if (request->error != OK || request->list == NULL) {
         note_trouble(sync, "its tags", &why);
     } else {
-        sync->list = json_incref(request->list);
-        choose_tags(&sync->settings, sync->list, &sync->choice);
+        choose_from(sync, request->list);
         if (sync->had_trouble && sync->choice.n > 0) {
             sync->first = sync->plan.now_ms % sync->choice.n;
         }

@@ -318,13 +318,12 @@ function askToQuarantine(name, digest) {
         return [
             h('p', {}, 'The quarantine applies to ', code(`${name}@${short(digest)}`, digest),
                 me.administrator ? ' in every repository' : ' in the repositories that you administer',
-                ', and to every image that contains it. Nothing is deleted.'),
+                ', and to every image that contains it. They can no longer be pulled or promoted. Nothing is deleted.'),
             facts(tagsFact('Tags', tags), runsIn), gap];
     };
 
-    askToHold({title: 'Quarantine this image?', preview, verb: 'Quarantine', route: 'quarantines', scope: {digest},
-        usualTime: '', fields: [choice('Block', 'mode',
-            [['block-promotion', 'promotions'], ['block-pull', 'promotions and pulls']])]});
+    askToHold({title: 'Quarantine this image?', preview, verb: 'Quarantine', route: 'quarantines',
+        scope: {digest, mode: 'block-pull'}, usualTime: ''});
 }
 
 function holdScope({digest, pipeline, stage: name}) {

@@ -133,11 +133,10 @@ export async function sendRequest(request) {
     return answer?.id;
 }
 
-/* --- a rollback: #/rollback/PIPELINE/STAGE/REVISION?repository=NAME&only=NAME,NAME ----------------------------- */
+/* --- a rollback: #/rollback/PIPELINE/STAGE?repository=NAME&release=TAG, or .../STAGE/REVISION?only=NAME,NAME --- */
 
-/* "repository" limits the view to one image, and then the revision is optional. "only" has the ticked images,
- * and with "delete_tags", the tags that are newer than the revision are deleted. With "default", the server chose the
- * revision, and not the user. */
+/* The address names either the bad release or the revision to restore, so its goal stays the same if somebody else
+ * rolls back meanwhile. "only" has the ticked services. With "delete_tags", withdrawn releases lose their tags. */
 
 export const TAGS_MOST = 16;   /* Of one request item. */
 export const ITEMS_MOST = 200; /* Of one request. */
@@ -149,47 +148,48 @@ export const rollback = {
     follows: ['promotions', 'tags', 'pipelines', 'holds'],
     async load(place) {
         const [pipeline, to, revision] = place.rest.split('/');
-        const {repository, only, delete_tags: deletesTags} = place.query, from = location.hash;
-        const then = await get(`environments/${part(to)}`, {pipeline, repository, changed: true, rollback: true,
-            delete_tags: deletesTags, ...revision ? {revision} : {choose: true}});
+        const {repository, only, delete_tags: deletesTags} = place.query;
+        const release = revision ? undefined : place.query.release;
 
-        const undone = !revision && repository && then.repositories[0]?.tags.find(({undoes}) => undoes);
-
-        if (undone) { /* The last change was a rollback, so going back would bring the bad release again. */
-            return {pipeline, to, repeated: await loadRepeated(pipeline, to, repository, undone, then.choice.revision)};
+        if (!revision && !release) {
+            return {pipeline, to};
         }
-        if (!revision) {
-            /* In the address, the revision stays the goal if somebody else rolls back meanwhile. */
-            if (then.choice.revision > 0 && location.hash === from) {
-                location.replace(address(place.view, `${pipeline}/${to}/${then.choice.revision}`,
-                    {...place.query, default: true}));
-            }
-            return {pipeline, to, isFound: then.choice.revision > 0};
+        const then = await get(`environments/${part(to)}`, {pipeline, repository, changed: true, rollback: true,
+            delete_tags: deletesTags, ...revision ? {revision} : {choose: true, release}});
+        const choice = release && then.choice;
+
+        if (choice && choice.outcome !== 'possible') {
+            return {pipeline, to, release, choice};
         }
         const repositories = changedRepositories(then), releases = then.rollback?.releases;
         const chosen = repositories.filter(({name}) => !only || only.split(',').includes(name));
-        const terms = releases && {revision: Number(revision), preview_index: releases.preview_index,
-            ...releases.revision_is_chosen && !place.query.default && {revision_is_chosen: true}};
-        const plan = {pipeline, to, terms, repositories, isOfOne: Boolean(repository)};
+        /* Until all nodes are upgraded, the choice has no name, and the request needs its revision. */
+        const terms = releases && {revision: Number(revision ?? choice.revision),
+            preview_index: releases.preview_index, revision_is_chosen: releases.revision_is_chosen};
+        const plan = {pipeline, to, terms, choice, repositories, isOfOne: Boolean(repository)};
 
-        return {...plan, revision, chosen: chosen.map(({name}) => name), holdsAutomatic: releases?.holds_automatic,
+        return {...plan, revision, release, chosen: chosen.map(({name}) => name),
+            holdsAutomatic: releases?.holds_automatic,
             hasHidden: then.rollback?.has_hidden, barred: then.rollback?.barred ?? {count: 0},
             ...await tryRollback(rollbackRequest(plan, chosen))};
     },
     draw(data, place) {
-        const {pipeline, to, revision, isFound, repeated, repositories, hasHidden, barred} = data;
+        const {pipeline, to, revision, release, choice, repositories, hasHidden, barred} = data;
         const what = place.query.repository ?? to;
         const top = stagePath(pipeline, to);
 
-        if (repeated) {
-            return [top, heading(`${what} was rolled back already`), drawRepeated(repeated, place)];
+        if (!revision && !release) {
+            return [top, heading(`Roll back ${what}`), h('p', {}, 'Choose a release or a revision in the ',
+                link(address('stage', `${pipeline}/${to}`), `stage ${to}`), '.')];
         }
-        if (!revision) {
-            return [top, heading(`Roll back ${what}`), !isFound && h('p', {}, `${what} has no earlier revision.`)];
+        const title = heading(`Roll back ${what} ${release ? releaseLabel(release) : `to revision ${revision}`}`);
+
+        if (!repositories) {
+            return [top, title, drawImpossible(choice, release, place)];
         }
         return [
             top,
-            heading(`Roll back ${what} to revision ${revision}`),
+            title,
             hasHidden && h('p', {},
                 'Services that you do not have permission to read have also changed. They are not rolled back.'),
             barred.count > 0 && h('p', {}, `The tag rules of ${to} prevent a rollback of these tags: `,
@@ -201,27 +201,31 @@ export const rollback = {
     }
 };
 
-/* The two ways on after a rollback. tag: one that it moved. undoRevision: the revision before it. */
-async function loadRepeated(pipeline, to, repository, tag, undoRevision) {
-    const further = tag.current && await orRefusal(get(`environments/${part(to)}`,
-        {pipeline, repository, changed: true, rollback: true, choose: true, release: tag.current.digest}));
-
-    return {tag, undoRevision, furtherRevision: further?.choice?.revision, problem: further?.problem};
+/* release: a tag or a digest. */
+function releaseLabel(release) {
+    return release.includes(':') ? short(release) : release;
 }
 
-function drawRepeated({tag, undoRevision, furtherRevision, problem}, place) {
-    const {promotion: id, revision, requester, reason} = tag.undoes;
-    const bad = versionName(tag), now = tag.current && versionName(tag.current);
-    const goBack = (goal, text, kind) =>
-        h('a', {class: kind, href: address(place.view, `${place.rest}/${goal}`, place.query)}, text);
+const ROLLBACK_OUTCOMES = {
+    withdrawn: 'is withdrawn already.',
+    absent: 'is not in this stage.',
+    replaced: 'was replaced by a later release.',
+    first: 'has no earlier release to go back to. Promote a fix, or restore a revision from the history.',
+    moving_tag: 'can name several images.'
+};
+
+/* Why there is nothing to request, and which channels still serve the image of the release. */
+function drawImpossible({outcome, digest, still_served: served = []}, release, place) {
+    const instead = (other) => link(address(place.view, place.rest, {...place.query, release: other}),
+        `Roll back ${releaseLabel(other)}`);
 
     return [
-        h('p', {}, `${requester} rolled back ${bad} in `, link(address('promotion', id), `revision ${revision}`),
-            reason ? `, reason: ${reason}` : '.'),
-        now && !furtherRevision && h('p', {}, problem ?? `There is no release before ${now} to go back to.`),
-        h('p', {class: 'actions'},
-            furtherRevision > 0 && goBack(furtherRevision, `Go back to the release before ${now}`, 'button main'),
-            goBack(undoRevision, `Undo the rollback and restore ${bad}`, 'button'))];
+        h('p', {}, `${releaseLabel(release)} ${ROLLBACK_OUTCOMES[outcome] ?? 'cannot be rolled back.'} `,
+            outcome === 'moving_tag' && instead(digest)),
+        outcome !== 'first' && outcome !== 'moving_tag' && served.map(({channel, release: head}) =>
+            h('p', {class: 'bad'}, `${channel ?? place.query.repository} still serves its image, `,
+                head ? [`as the release ${releaseLabel(head)}. `, instead(head)]
+                    : 'because it has no earlier release. Promote another one with that tag.'))];
 }
 
 /* Each repository that the rollback changes: the tags that move, the releases that it restores and withdraws, and the
@@ -239,8 +243,15 @@ function changedRepositories({repositories, rollback: survey}) {
     });
 }
 
-/* With "expect", the request fails if a tag has moved since it was shown. */
-function rollbackRequest({pipeline, to, terms, repositories, isOfOne}, chosen) {
+/* A named release is all that its request needs. With "expect", another request fails if a tag has moved since it was
+ * shown. */
+function rollbackRequest({pipeline, to, terms, choice, repositories, isOfOne}, chosen) {
+    if (choice?.name) {
+        const bad = {repo: choice.repository, digest: choice.digest, release: choice.name};
+
+        return {pipeline, to, kind: 'rollback', hold: 'repository', items: [],
+            withdraw: [bad, ...repositories.flatMap((one) => leavingOf({...one, withdrawn: []}))]};
+    }
     const expect = Object.fromEntries(chosen.flatMap(({name: repository, tags}) =>
         tags.map(({name, current}) => [`${repository}:${name}`, current?.digest ?? null])));
     const hold = isOfOne || (chosen.length === 1 && repositories.length > 1) ? 'repository' : 'stage';
@@ -275,39 +286,37 @@ function tickedImages() {
 }
 
 function drawRollback(data, place) {
-    const {to, terms, repositories, chosen, holdsAutomatic, problem, plan, changes} = data;
+    const {to, terms, choice, repositories, chosen, holdsAutomatic, problem, plan, changes} = data;
     /* The check boxes decide, since the rest of the view follows them only after a moment. */
     const send = ({reason}) => {
         const ticked = tickedImages();
-        const request = rollbackRequest(data, repositories.filter(({name}) => ticked.includes(name)));
+        const request = rollbackRequest(data, repositories.filter(({name}) => choice || ticked.includes(name)));
         const refusal = choiceProblem(request);
 
         return refusal ? say(refusal, 'bad') : sendRequest({...request, reason});
     };
     const onchange = () =>
         location.replace(address(place.view, place.rest, {...place.query, only: tickedImages().join(',') || NONE}));
-    const ticks = h('fieldset', {onchange}, h('legend', {}, 'Services to roll back'),
+    const ticks = !choice && h('fieldset', {onchange}, h('legend', {}, 'Services to roll back'),
         repositories.map((one) => imageTick(one, chosen.includes(one.name))));
     const deletesTags = terms && place.query.delete_tags === 'true';
     /* Unlike a check box, a link cannot be ahead of the preview of what is deleted. */
     const deleteLink = terms && h('p', {}, link(address(place.view, place.rest,
         {...place.query, delete_tags: deletesTags ? null : true}),
-    deletesTags ? 'Keep the newer tags instead' : 'Also delete the newer tags'));
-    /* With forward_only, only a revision that the user chose may undo a rollback. */
-    const chooseLink = place.query.default && String(problem).includes('--to-revision') && h('p', {},
-        link(address(place.view, place.rest, {...place.query, default: null}),
-            `Choose revision ${data.revision} anyway`),
-        ', or go further back from the ', link(address('stage', `${data.pipeline}/${to}`), `history of ${to}`), '.');
+    deletesTags ? 'Keep their tags instead' : 'Also delete their tags'));
+    const isImageKept = choice && plan && !plan.withdrawn?.some(({digest}) => digest === choice.digest);
 
     return [
-        h('p', {class: 'soft'}, `Tags that were created after this revision are ${deletesTags ? 'deleted' : 'kept'}. `,
-            'Tags that retention removed are not restored.',
-            holdsAutomatic && ' Automatic promotions of these services are held until somebody lifts the hold.'),
+        h('p', {class: 'soft'}, deletesTags ? 'The tags of the withdrawn releases are deleted. '
+            : 'Withdrawn releases leave the tag list, but can still be pulled. ',
+        !choice && 'Tags that retention removed are not restored. ',
+        holdsAutomatic && 'Automatic promotions of these services are held until somebody lifts the hold.'),
         deleteLink,
+        isImageKept && h('p', {class: 'wait'}, 'Its image is not withdrawn, because it is also another release.'),
         h('div', {class: 'columns'},
             h('div', {}, plan
                 ? [releaseSection(plan, to), drawChanges(`What would change in ${to}`, changes, plan.items)]
-                : [h('p', {class: 'bad'}, problem), chooseLink]),
+                : h('p', {class: 'bad'}, problem)),
             h('div', {}, plan && section('Gates', gateList(plan.gates)),
                 requestSection(form('rollback', `Roll back ${place.query.repository ?? to}`, send,
                     ticks, reasonField()))))

@@ -7,7 +7,7 @@ import {firstReason, historyWarning, nameOfItem} from './changes.js';
 import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, count, moment} from './formats.js';
-import {stageDemands} from './gates.js';
+import {stageDemands, stagesOf} from './gates.js';
 import {drawGraph, loadGraph} from './graph.js';
 import {drawOverview, loadOverview} from './overview.js';
 import {drawPace} from './pace.js';
@@ -83,13 +83,10 @@ export function waitingChange(name) {
 
 const FIRST_PIPELINE = `kind: pipeline
 name: shop
-forward_only: true
 stages:
-- {name: dev, repositories: dev/shop/*, write: open}
+- {name: dev, repositories: dev/shop/*}
 - name: prod
   repositories: prod/shop/*
-  write: promotion-only
-  from: dev
   gates:
   - {id: review, type: approvals, rules: [{users: [alice, bob], min: 1}]}`;
 
@@ -201,7 +198,8 @@ export function movingFirst({moving = [], images: all}) {
     return [...moving, ...all.filter((one) => !isMoving.has(one.name))];
 }
 
-export function drawMatrix({pipeline, stages: rules}, matrix, q) {
+export function drawMatrix(policy, matrix, q) {
+    const {pipeline} = policy, rules = stagesOf(policy);
     const {stages} = matrix, rows = movingFirst(matrix);
 
     if (rows.length === 0) {

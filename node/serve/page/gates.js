@@ -55,8 +55,21 @@ export function isEnforced({mode = 'enforce'}) {
 }
 
 /**
+ * The stages of a pipeline's document, with an omitted `write` and `from` filled in as in
+ * promotion/policy/stage_sources.h.
+ * @param {{stages: any[]} | undefined} rules
+ */
+export function stagesOf(rules) {
+    return (rules?.stages ?? []).map((stage, i, all) => {
+        const write = stage.write ?? (i > 0 || stage.from ? 'promotion-only' : 'open');
+
+        return {...stage, write, from: stage.from ?? (write === 'promotion-only' ? all[i - 1]?.name : undefined)};
+    });
+}
+
+/**
  * The stages that an image must be in before it enters this one. Images are copied from the first.
- * @param {{from?: string | string[]}} rules the stage, as in the document
+ * @param {{from?: string | string[]}} rules the stage, from stagesOf()
  * @returns {string[]}
  */
 export function sourcesOf({from = []}) {
@@ -65,7 +78,7 @@ export function sourcesOf({from = []}) {
 
 /**
  * How images get into a stage: "Gates: signature, 2 approvals".
- * @param {{write?: string, from?: string | string[], gates?: any[]}} rules the stage, as in the document
+ * @param {{write?: string, from?: string | string[], gates?: any[]}} rules the stage, from stagesOf()
  */
 export function stageDemands({write, from, gates = []}) {
     const demands = [...new Set(gates.filter(isEnforced).map(gateDemand))];

@@ -11,7 +11,7 @@ import {isClosed} from './changes.js';
 import {filterField} from './controls.js';
 import {h, section} from './elements.js';
 import {code} from './formats.js';
-import {gateDemand, isEnforced, sourcesOf} from './gates.js';
+import {gateDemand, isEnforced, sourcesOf, stagesOf} from './gates.js';
 import {currentRelease, versionLines} from './versions.js';
 import {isWithdrawal, promotionNames} from './withdrawals.js';
 
@@ -47,7 +47,7 @@ export async function loadGraph(name, q) {
  */
 export function drawGraph(rules, graph, place) {
     const branches = (from) => {
-        const next = rules.stages.filter((one) => (sourcesOf(one)[0] ?? null) === from);
+        const next = stagesOf(rules).filter((one) => (sourcesOf(one)[0] ?? null) === from);
 
         return next.length > 0 && h('ul', {'aria-label': from ? `After ${from}` : 'Stages'}, next.map((one) =>
             h('li', {}, from && gatesBefore(one, graph.open.filter(({to}) => to === one.name)),

@@ -2,7 +2,6 @@
 
 import {imageActions} from './actions.js';
 import {address, link, outside} from './addresses.js';
-import {loadAdvisories} from './advisories.js';
 import {attachmentTab, hasSbom, isAttachmentTab, loadAttachments, NOT_CHECKED} from './attachments.js';
 import {briefly} from './board.js';
 import {get, optional, part} from './calls.js';
@@ -12,13 +11,13 @@ import {button} from './controls.js';
 import {say, sayWhyNot} from './decisions.js';
 import {bar, currentTab, facts, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, breakable, bytes, code, count, minute, moment, short} from './formats.js';
-import {sourcesOf} from './gates.js';
+import {sourcesOf, stagesOf} from './gates.js';
 import {promotionMark} from './promotion.js';
 import {CHART_TYPE, findRepository, isOfEvidence, lastName, referenceLink, repositoryPath,
     splitReference} from './references.js';
 import {pullCommands} from './repository.js';
 import {me} from './visit.js';
-import {absentPlatforms, scanSummary, SEVERITIES, severitiesIn, severityMarks,
+import {absentPlatforms, loadFindings, scanSummary, SEVERITIES, severitiesIn, severityMarks,
     vulnerabilitiesTab} from './vulnerabilities.js';
 import {releaseStates, withdrawButton} from './withdrawals.js';
 
@@ -37,13 +36,13 @@ export const image = {
             return {missing: name};
         }
         const attached = isAttachmentTab(query.tab) && await loadAttachments(found, query);
-        const advisories = hasList && await loadAdvisories(found);
+        const list = hasList && await loadFindings(found);
         const values = query.tab === 'values' && found.type === CHART_TYPE && await loadValues(found);
 
         found.hasSbom = found.type !== 'image' && await hasSbom(found);
 
         if (me?.isVisitor) { /* Stages, promotions and holds need a login. */
-            return {found, known: null, holders: [], waiting: [], next: [], attached, advisories, values};
+            return {found, known: null, holders: [], waiting: [], next: [], attached, list, values};
         }
         const [known, about, {pipelines}] = await Promise.all([get(`digests/${found.digest}`), findRepository(name),
             get('pipelines')]);
@@ -54,9 +53,9 @@ export const image = {
             .map((one) => ({...one, isThere: known.residence.some((stay) =>
                 stay.to === null && stay.repository === one.targetOf(name) && !isOfEvidence(stay.tag))}));
 
-        return {found, known, about, pipelines, holders, waiting, next, attached, advisories, values};
+        return {found, known, about, pipelines, holders, waiting, next, attached, list, values};
     },
-    draw({missing, found, known, about, pipelines, holders, waiting, next, attached, advisories, values}, place) {
+    draw({missing, found, known, about, pipelines, holders, waiting, next, attached, list, values}, place) {
         if (missing) {
             return [
                 repositoryPath(missing),
@@ -83,7 +82,7 @@ export const image = {
                         isThere ? `Already in ${to}: change its tags` : `Promote to ${to}`))),
             tabs(place, parts, {platform: place.query.platform}),
             tab === 'overview' && imageOverview({found, known, holders, tag}, place),
-            tab === 'vulnerabilities' && vulnerabilitiesTab(found, advisories, place, stem),
+            tab === 'vulnerabilities' && vulnerabilitiesTab(found, list, place, stem),
             tab === 'values' && valuesTab(values, stem),
             attached && isAttachmentTab(tab) &&
                 [platformChoices(found, place), attachmentTab(attached, place, stem)]
@@ -159,7 +158,7 @@ export function stagesAfter(pipelines, about) {
         return target.replace(/\*+/, () => name.slice(prefix.length, name.length - suffix.length));
     };
 
-    return (policy ? policy.stages : [])
+    return stagesOf(policy || undefined)
         .filter((one) => sourcesOf(one)[0] === about.stage && one.write === 'promotion-only')
         .map((one) => ({pipeline: about.pipeline, stage: one.name, targetOf: mapTo(one.repos)}));
 }
@@ -270,17 +269,20 @@ function evidenceItems(evidence, signatures, name) {
             link(signatures, count(others, 'attachment')), about))] : [])];
 }
 
-function knowledge({evidence, platform_evidence: images = [], is_platform_evidence_cut: isCut, statuses, origins},
-    repository, place) {
+function knowledge({evidence, platform_evidence: images = [], is_platform_evidence_cut: isCut, statuses,
+    platform_statuses: ofPlatforms = [], is_platform_statuses_cut: areChecksCut, origins}, repository, place) {
     const known = [
         ...evidenceItems(evidence, address(place.view, place.rest, {tab: 'signatures'}), null),
         ...images.flatMap((one) => evidenceItems(one.evidence,
             address(place.view, `${repository}@${one.image}`, {tab: 'signatures'}), one.platform ?? short(one.image))),
         ...(isCut ? [h('li', {}, mark('wait', 'more'),
             h('div', {}, 'Evidence for the other platforms is not shown. Open a platform to see its evidence.'))] : []),
-        ...statuses.map((one) => h('li', {}, mark(CHECKS[one.state], one.state),
-            h('div', {}, h('b', {}, outside(one.url, one.context)), ` by ${one.reporter} `, ago(one.time), ' ago',
+        ...[...statuses, ...ofPlatforms].map((one) => h('li', {}, mark(CHECKS[one.state], one.state),
+            h('div', {}, h('b', {}, outside(one.url, one.context)),
+                one.image && ` for ${one.platform ?? short(one.image)}`, ` by ${one.reporter} `, ago(one.time), ' ago',
                 one.pipelines && ` in ${one.pipelines.join(', ') || 'no pipeline'}`))),
+        ...(areChecksCut ? [h('li', {}, mark('wait', 'more'),
+            h('div', {}, 'Checks of the other platforms may be missing. Open a platform to see its checks.'))] : []),
         ...origins.map((one) => h('li', {}, mark('good', 'pushed'),
             h('div', {}, 'by a job of ', h('b', {}, one.repository ?? one.issuer ?? one.rule),
                 one.ref && ` at ${one.ref}`, one.person && `, started by ${one.person}`)))];

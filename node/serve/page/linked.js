@@ -7,16 +7,16 @@ import {formNamed} from './controls.js';
 import {act, say} from './decisions.js';
 import {h, section} from './elements.js';
 import {code, count, short} from './formats.js';
-import {sourcesOf} from './gates.js';
+import {sourcesOf, stagesOf} from './gates.js';
 import {promotionMark} from './promotion.js';
 
 /* --- requesting ------------------------------------------------------------------------------------------------ */
 
 /* The other stages that accept images from the same stage as the stage `to`. */
 export function siblingStages(policy, to) {
-    const [source] = sourcesOf(policy.stages.find((one) => one.name === to) ?? {});
+    const [source] = sourcesOf(stagesOf(policy).find((one) => one.name === to) ?? {});
 
-    return policy.stages.filter((one) => one.name !== to && sourcesOf(one)[0] === source).map((one) => one.name);
+    return stagesOf(policy).filter((one) => one.name !== to && sourcesOf(one)[0] === source).map((one) => one.name);
 }
 
 export function furtherStages(siblings, {also = ''}) {

@@ -5,22 +5,23 @@ import {get} from './calls.js';
 import {empty, h, heading, section, table} from './elements.js';
 import {ago, breakable, code, short} from './formats.js';
 import {imageAddress, referenceLink} from './references.js';
-import {allFindings, coverageLine, findings} from './vulnerabilities.js';
+import {allFindings, coverageLine, findings, labelFindings, packageName} from './vulnerabilities.js';
 
-const PACKAGE_MOST = 90; /* Bytes that reports keep of a name. */
-const PART_LEAST = 3;    /* Characters. Fewer are a part of nearly every name. */
+const NAME_MOST = 200;  /* Bytes in a query for a package, unless that is a package URL. */
+const PART_LEAST = 3;   /* Characters. Fewer are a part of nearly every name. */
 
 /** @type {import('./views.js').View} */
 export const search = {
     follows: ['tags', 'access'],
     async load({query: {q, last, after}}) {
-        const isShort = new Blob([q]).size <= PACKAGE_MOST;
+        const isShort = new Blob([q]).size <= NAME_MOST;
+        const isPackage = /^\s*pkg:/i.test(q) ? /^\s*pkg:\w[^/]*\/./i.test(q) : isShort;
         const wanted = {package: q, match: q?.length >= PART_LEAST ? 'part' : null};
         const [found, inPackage, installed] = await Promise.all([get('search', {q, n: 50}),
-            isShort ? allFindings({...wanted, last}) : {findings: []},
-            isShort ? get('findings', {...wanted, installed: true, n: 100, last: after}) : {findings: []}]);
+            isPackage ? allFindings({...wanted, last}) : {findings: []},
+            isPackage ? get('findings', {...wanted, installed: true, n: 100, last: after}) : {findings: []}]);
         /* A cut list may lack the most urgent ones. */
-        const byId = found.is_cut && isShort && await allFindings({cve: q});
+        const byId = found.is_cut && found.coverage && await allFindings({cve: q});
 
         if (byId && (byId.findings.length > 0 || found.vulnerabilities.length > 0)) {
             return {...found, vulnerabilities: byId.findings, is_cut: byId.last !== null, inPackage, installed,
@@ -63,11 +64,12 @@ export const search = {
 /* An image comes once for each platform; here it has one row for each version of each package. */
 function installedTable(list) {
     const nameOf = ({repository: name, tags, digest}) => (tags.length > 0 ? `${name}:${tags[0]}` : `${name}@${digest}`);
-    const rows = new Map(list.map((one) => [`${nameOf(one)} ${one.package} ${one.version}`, one]));
+    const rows = new Map(labelFindings(list).map((one) =>
+        [[nameOf(one), one.package, one.kind, one.version].join(), one]));
 
     return table(['image', 'package', 'version', 'stage'], [...rows.values()].map((one) => [
         one.tags.length > 0 ? link(address('image', nameOf(one)), breakable(nameOf(one))) : referenceLink(one),
-        one.package && breakable(one.package),
-        one.is_cut && !one.version ? 'unknown, because the package list is too long' : one.version,
+        packageName(one),
+        one.version,
         one.stage && link(address('stage', `${one.pipeline}/${one.stage}`), one.stage)]));
 }

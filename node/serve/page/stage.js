@@ -106,7 +106,7 @@ const THEN_SHOWN = 500;
 /* The images at an earlier time. The API has no times for these tags, but the history next to them has. */
 async function imagesThen(route, pipeline, at) {
     const {images: all} = await get(`${route}/lock`,
-        {pipeline, at, leading: true, versions: true, n: THEN_SHOWN + 1});
+        {pipeline, at, partial: true, versions: true, n: THEN_SHOWN + 1});
 
     return {
         rows: all.slice(0, THEN_SHOWN),
@@ -127,8 +127,9 @@ function stageRow(row, next, rollbackPath) {
     const asks = isOffered && next.map(({pipeline, stage: to, arrived}) => h('div', {}, arrived.includes(name)
         ? h('small', {}, `Already in ${to}`)
         : h('a', {class: 'ask', href: address('ask', `${pipeline}/${to}/${name}:${tag}`)}, `Promote to ${to}`)));
+    const release = row.has_version_tag ? row.version : row.digest;
     const wayBack = rollbackPath && h('div', {},
-        h('a', {class: 'ask', href: address('rollback', rollbackPath, {repository: name})}, 'Roll back'));
+        h('a', {class: 'ask', href: address('rollback', rollbackPath, {repository: name, release})}, 'Roll back'));
 
     return [link(address('repository', name), lastName(name)),
         tag && [versionLines(name, row), otherReleases(row), asks, wayBack],

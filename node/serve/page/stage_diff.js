@@ -6,10 +6,10 @@ import {get, part, Refusal} from './calls.js';
 import {field, folded, form} from './controls.js';
 import {empty, h, heading, mark, nextPage, section, stagePath, table} from './elements.js';
 import {code, count, short} from './formats.js';
-import {sourcesOf} from './gates.js';
+import {sourcesOf, stagesOf} from './gates.js';
 import {imageAddress} from './references.js';
 import {tagLabel, versionName} from './versions.js';
-import {findingName, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
+import {findingName, labelFindings, packageName, SEVERITIES, severitiesIn, severityMarks} from './vulnerabilities.js';
 import {releaseSection} from './withdrawals.js';
 
 /* --- the rows -------------------------------------------------------------------------------------------------- */
@@ -87,8 +87,8 @@ function changedFindings(title, group) {
     const more = group?.total - group?.list.length;
 
     return group?.total > 0 && folded(`${title}: ${group.total.toLocaleString()}`,
-        table(['vulnerability', 'severity', 'package'], group.list.map((one) =>
-            [findingName(one), mark(SEVERITIES[one.severity], one.severity), one.package])),
+        table(['vulnerability', 'severity', 'package'], labelFindings(group.list).map((one) =>
+            [findingName(one), mark(SEVERITIES[one.severity], one.severity), packageName(one)])),
         more > 0 && h('p', {class: 'soft'}, `${more.toLocaleString()} more are not listed.`));
 }
 
@@ -127,7 +127,7 @@ function serviceChanges(changes, place, title = 'Versions and vulnerabilities') 
 
 /* For the view of a stage: links to the comparisons with the stages before and after it. */
 export function diffLinks(pipelines, pipeline, name) {
-    const stages = pipelines.find((one) => one.name === pipeline)?.document.stages ?? [];
+    const stages = stagesOf(pipelines.find((one) => one.name === pipeline)?.document);
     const pairs = stages.map((one) => [sourcesOf(one)[0], one.name]).filter((one) => one[0] && one.includes(name));
 
     return pairs.map(([from, to]) => diffLink(pipeline, from, to));

@@ -6,7 +6,7 @@ import {resultMark} from './changes.js';
 import {empty, h, mark, nextPage, section, table} from './elements.js';
 import {count} from './formats.js';
 import {imageAddress} from './references.js';
-import {findingName, SEVERITIES, severityMarks} from './vulnerabilities.js';
+import {findingName, labelFindings, SEVERITIES, severityMarks} from './vulnerabilities.js';
 
 const STAGE_IDS_SHOWN = 20; /* For one image. */
 const UNKNOWN_BECAUSE = {not_scanned: 'not scanned', incomplete: 'incomplete scan', unreadable: 'unreadable findings',
@@ -69,7 +69,8 @@ function stageStateCells(pipeline, {stage, totals, hasGates}) {
         : h('span', {class: 'soft'}, totals.images > 0 ? 'unknown' : 'no visible images'));
     const troubles = [
         totals.failing > 0 && toList({failing: true}, mark('count bad', `${totals.failing.toLocaleString()} failing`)),
-        totals.warned > 0 && toList({}, mark('count wait', `${totals.warned.toLocaleString()} with warnings`))];
+        totals.warned > 0 &&
+            toList({failing: true}, mark('count wait', `${totals.warned.toLocaleString()} with warnings`))];
     const gates = troubles.some(Boolean) ? troubles : none('all pass');
     const omitted = [totals.not_checked > 0 && `${count(totals.not_checked, 'other tagged image')} not checked`,
         totals.incomplete > 0 && `the list of releases is incomplete for ${count(totals.incomplete, 'repository',
@@ -86,7 +87,7 @@ function stageStateCells(pipeline, {stage, totals, hasGates}) {
 function stageListTitle(query) {
     const {stage, severity, failing} = query;
     const conditions = [severity && `have vulnerabilities of severity ${severity} or higher`,
-        failing === 'true' && 'would not pass its evidence gates today'].filter(Boolean).join(' and ');
+        failing === 'true' && 'its evidence gates would refuse or warn about today'].filter(Boolean).join(' and ');
 
     return conditions ? `Images in ${stage} that ${conditions}, and unknown images` : `Current images in ${stage}`;
 }
@@ -118,8 +119,8 @@ function stageImageCounts({counts, unknown}) {
 }
 
 function stageImageIds({findings: found = [], is_cut: isCut}) {
-    return [found.slice(0, STAGE_IDS_SHOWN).map((one) =>
-        h('div', {}, findingName(one, one.package ? ` in ${one.package}` : ''))),
+    return [labelFindings(found).slice(0, STAGE_IDS_SHOWN).map((one) =>
+        h('div', {}, findingName(one, one.package ? ` in ${one.kind || one.package}` : ''))),
     (isCut || found.length > STAGE_IDS_SHOWN) && h('div', {class: 'soft'}, 'Open the image to see the others.')];
 }
 

@@ -1,7 +1,7 @@
 /* The vulnerabilities that scanners and verified reports name: of one image, and in the search. */
 
 import {address, link, outside} from './addresses.js';
-import {get} from './calls.js';
+import {get, part} from './calls.js';
 import {filterField} from './controls.js';
 import {scannerSbomLink} from './downloads.js';
 import {empty, h, mark, nextPage, table} from './elements.js';
@@ -31,7 +31,7 @@ export function absentPlatforms(absent) {
 }
 
 /* Why the image may have more than its reports tell, in sentences. scan: the API's "vulnerabilities". */
-function gapsOf({reports, unscanned, absent, failures = [], waiting, unverified, is_cut: isCut,
+function gapsOf({reports, unscanned, absent, failures = [], refused = [], waiting, unverified, is_cut: isCut,
     is_unreadable: isUnreadable}) {
     const about = ({signer, platform}) => `${signer}${platform ? ` (${platform})` : ''}`;
     const unreported = unscanned.filter((one) => !absent?.includes(one));
@@ -39,19 +39,26 @@ function gapsOf({reports, unscanned, absent, failures = [], waiting, unverified,
     return [
         waiting > 0 && `${count(waiting, 'scan is', 'scans are')} not done yet.`,
         ...failures.map((one) => `The scan by ${about(one)} failed: ${one.cause}`),
+        ...refused.map(({platform, cause}) =>
+            `The newest report${platform ? ` for ${platform}` : ''} was refused: ${cause}.`),
         ...reports.map((one) => one.nothing && `The report from ${about(one)} has no result: ${one.nothing}.`),
         ...reports.flatMap((one) => (one.incomplete ?? []).map(({text}) =>
             `The report from ${about(one)} is incomplete: ${text}.`)),
         unverified > 0 && `${count(unverified, 'attachment is', 'attachments are')} not verified yet. ` +
-            'Attachments are verified when a promotion needs them.',
+            'Any of them may be a newer report.',
+        ...reports.map((one) => one.is_too_large && `The report from ${about(one)} is too large to read.`),
         reports.length > 0 && unreported.length > 0 && `There is no report for ${unreported.join(', ')}.`,
         absentPlatforms(absent),
         isUnreadable ? 'Some findings could not be read just now. The node that has them may be down.'
-            : isCut && 'Some reports were not read, because they are too large or there are too many.'].filter(Boolean);
+            : isCut && refused.length === 0 && !reports.some((one) => one.is_too_large) &&
+                'Some reports were not read, because they are too large or there are too many.'].filter(Boolean);
 }
 
 /* The numbers by severity. An image without a report, or with part of one, never looks clean. */
 export function scanSummary(scan) {
+    if (scan.reports.length === 0 && scan.refused?.length > 0) {
+        return mark('bad', 'report refused');
+    }
     if (scan.reports.length === 0) {
         return scan.failures?.length > 0 ? mark('bad', 'scan failed') : h('span', {class: 'soft'},
             scan.waiting > 0 ? 'not scanned yet' : scan.unverified > 0 ? 'not verified yet' : 'no verified report');
@@ -67,10 +74,39 @@ export function scanSummary(scan) {
     return marks.length > 0 ? marks : mark('good', 'none found');
 }
 
+/* The rows for which text() differs from that of another row in their group. */
+function ambiguousRows(list, group, text) {
+    const texts = new Map();
+
+    for (const one of list.filter(text)) {
+        texts.set(group(one), (texts.get(group(one)) ?? new Set()).add(text(one)));
+    }
+    return new Set(list.filter((one) => text(one) && texts.get(group(one)).size > 1));
+}
+
+/**
+ * Copies of the rows in which no two of an image look alike. Namesakes get "kind", which is their package URL without
+ * its version, and the rows of an advisory about several CVEs get "cve".
+ * @param {any[]} list
+ */
+export function labelFindings(list) {
+    const kindOf = ({purl}) => purl?.replace(/[?#].*/s, '').replace(/@[^/]*$/, '');
+    const cveOf = ({aliases}) => aliases?.find((alias) => /^CVE-/i.test(alias));
+    const namesakes = ambiguousRows(list, (one) => `${one.digest} ${one.package}`, kindOf);
+    const parts = ambiguousRows(list, (one) => [one.digest, one.vulnerability, one.package, one.version].join(), cveOf);
+
+    return list.map((one) => ({...one, kind: namesakes.has(one) && kindOf(one), cve: parts.has(one) && cveOf(one)}));
+}
+
+/* The package of a row from labelFindings(). suffix: text that follows its name. */
+export function packageName({package: name, kind}, suffix = '') {
+    return name && [breakable(name), suffix, kind && h('div', {class: 'soft'}, breakable(kind))];
+}
+
 /* A finding's id, with its link and title if it has them, and the exception that covers it, if there is one. suffix:
  * text that follows the id. */
-export function findingName({vulnerability, title, url, exception}, suffix = '') {
-    return [outside(url?.startsWith('https://') ? url : null, vulnerability), suffix,
+export function findingName({vulnerability, cve, title, url, exception}, suffix = '') {
+    return [outside(url?.startsWith('https://') ? url : null, vulnerability), cve && ` (${cve})`, suffix,
         exception && [' ', mark('place', 'exception')],
         title && h('div', {class: 'advisory'}, title),
         exception && h('div', {class: 'soft'},
@@ -80,7 +116,7 @@ export function findingName({vulnerability, title, url, exception}, suffix = '')
 function findingCells(finding) {
     const {severity, package: name, version, is_fixable: isFixable, fixed_in: fixedIn} = finding;
 
-    return [findingName(finding), mark(SEVERITIES[severity], severity), name && [breakable(name), ' ', version],
+    return [findingName(finding), mark(SEVERITIES[severity], severity), packageName(finding, ` ${version ?? ''}`),
         fixedIn ?? (isFixable ? 'a later version' : name && 'no fix yet')];
 }
 
@@ -93,15 +129,6 @@ function findingsTable(list) {
         list.map((one) => withScore(findingCells(one), one.score?.toFixed(1)))),
     hasScores && h('p', {class: 'after soft'}, 'A distribution may rate a vulnerability differently from its CVSS ' +
         'score. Gates go by the severity.')];
-}
-
-/* Stored findings have installed versions without their epoch (scan_version()), but fixed versions with it. */
-function epochNote(list) {
-    const hasEpoch = (version) => /^\d+:/.test(version ?? '');
-
-    return list.some((one) => hasEpoch(one.fixed_in) && one.version && !hasEpoch(one.version)) &&
-        h('p', {class: 'after soft'}, 'Installed versions are shown without their epoch, which is a prefix such as ',
-            code('1:'), '.');
 }
 
 const FINDING_HEADS = ['vulnerability', 'severity', 'package', 'fixed in'];
@@ -134,13 +161,28 @@ export function hasText(texts, q = '') {
 }
 
 /**
+ * All findings of an image, with their titles, scores and links. A long list has several pages.
+ * @param {any} found the image, with ?vulnerabilities=list&advisories=true
+ */
+export async function loadFindings({repository: name, digest, vulnerabilities: first}) {
+    const pages = first ? [first] : [];
+
+    while (pages.at(-1)?.last) {
+        pages.push((await get(`repositories/${part(name)}/images/${digest}`,
+            {vulnerabilities: 'list', advisories: true, last: pages.at(-1).last})).vulnerabilities);
+    }
+    return labelFindings(pages.filter(Boolean).flatMap(({list, advisories = {}}) => list.map((one) =>
+        ({...Object.hasOwn(advisories, one.vulnerability) && advisories[one.vulnerability], ...one}))));
+}
+
+/**
  * The tab of an image.
  * @param {any} shown the image; its vulnerabilities are null where no scanner looks and no report can be verified
- * @param {Object<string, any>} advisories from loadAdvisories()
+ * @param {any[]} list from loadFindings()
  * @param {import('./addresses.js').Place} place
  * @param {string} stem for the names of files
  */
-export function vulnerabilitiesTab(shown, advisories, place, stem) {
+export function vulnerabilitiesTab(shown, list, place, stem) {
     const scan = shown.vulnerabilities;
 
     if (!scan) {
@@ -148,24 +190,23 @@ export function vulnerabilitiesTab(shown, advisories, place, stem) {
             code('caisson scanner create'), '.');
     }
     const heads = ['vulnerability', 'severity', 'package', 'version', 'fixed in', 'platforms', 'exception', 'title',
-        'CVSS', 'link'];
+        'CVSS', 'link', 'aliases', 'package URL', 'paths'];
     const texts = (one) => [one.vulnerability, one.severity, one.package, one.version,
         one.fixed_in ?? (one.is_fixable ? 'a later version' : ''), one.platforms.join(' '), one.exception?.name,
-        one.title, one.score?.toFixed(1), one.url];
+        one.title, one.score?.toFixed(1), one.url, one.aliases?.join(' '), one.purl, one.paths?.join(', ')];
     const rank = ({severity}) => Object.keys(SEVERITIES).indexOf(severity);
-    const found = scan.list.map((one) => ({...one, ...advisories[one.vulnerability]}))
-        .filter((one) => hasText(texts(one).slice(0, -1), place.query.q)) /* The links are not shown as text. */
+    const isWanted = (one) => hasText(texts(one).toSpliced(heads.indexOf('link'), 1), place.query.q);
+    const found = list.filter(isWanted)
         .sort((a, b) => rank(a) - rank(b) || (b.score ?? 0) - (a.score ?? 0));
     const first = Math.max(0, Number(place.query.last) || 0), end = first + FINDINGS_SHOWN;
-    const unnamed = Object.values(scan.counts).reduce((sum, n) => sum + n, 0) - scan.list.length;
+    const unnamed = Object.values(scan.counts).reduce((sum, n) => sum + n, 0) - list.length;
 
     return [
         h('p', {class: 'lead'}, scanSummary(scan)),
         gapsOf(scan).map((text) => h('p', {class: 'wait'}, text)),
-        scan.list.length > 0 && tableTools(place, 'vulnerability', found.length, scan.list.length,
+        list.length > 0 && tableTools(place, 'vulnerability', found.length, list.length,
             exportButton(`${stem}-vulnerabilities.csv`, heads, async () => found.map(texts))),
         found.length > first && findingsTable(found.slice(first, end)),
-        epochNote(found.slice(first, end)),
         nextPage(place, end < found.length ? String(end) : null),
         unnamed > 0 && !scan.is_unreadable && h('p', {class: 'after soft'},
             `${unnamed.toLocaleString()} more are included in the counts, but not listed.`),
@@ -191,7 +232,8 @@ const FINDINGS_PAGES = 10;
 
 /* The API lists findings by digest, so those in prod may be on any page. last: there are more. */
 export async function allFindings(query) {
-    const found = [], coverage = {complete: 0, outdated: 0, incomplete: 0, unreadable: 0, not_scanned: 0};
+    const found = [], coverage = {complete: 0, outdated: 0, incomplete: 0, unreadable: 0, not_scanned: 0,
+        unverified: 0, too_large: 0};
     let {last} = query;
     let pages = 0;
 
@@ -212,11 +254,15 @@ export async function allFindings(query) {
  * What a search for a vulnerability or a package has not covered.
  * @param {any} coverage the API's
  */
-export function coverageLine({complete, outdated = 0, incomplete, unreadable, not_scanned: unscanned}) {
+export function coverageLine({complete, outdated = 0, incomplete, unreadable, not_scanned: unscanned, unverified,
+    too_large: tooLarge}) {
     return h('p', {class: `after ${outdated + incomplete + unreadable + unscanned > 0 ? 'wait' : 'soft'}`},
         `Searched ${count(complete + outdated + incomplete, 'scanned image')} for vulnerabilities and packages`,
         incomplete > 0 && `, ${incomplete.toLocaleString()} of them only partly`,
         `; ${count(unscanned, 'was', 'were')} not scanned. `,
+        unverified > 0 && `${count(unverified, 'has', 'have')} an attachment that is not verified yet, which may be a `
+            + 'report. ',
+        tooLarge > 0 && `${count(tooLarge, 'has', 'have')} a report that was too large to read in full. `,
         outdated > 0 && `${count(outdated, 'was', 'were')} scanned with an older database, which may lack the `
             + 'vulnerability: scan again with "caisson scan run IMAGE". ',
         unreadable > 0 && `The findings of ${count(unreadable, 'image')} could not be read in full. `,
@@ -227,14 +273,15 @@ export function coverageLine({complete, outdated = 0, incomplete, unreadable, no
 /* Search results. The platforms of a tag, which are scanned one by one, share a row. */
 export function findings(list) {
     const nameOf = ({repository: name, tags, digest}) => (tags.length > 0 ? `${name}:${tags[0]}` : `${name}@${digest}`);
-    const rows = new Map(list.map((one) => [[nameOf(one), one.vulnerability, one.package, one.version].join(), one]));
+    const rows = new Map(labelFindings(list).map((one) =>
+        [[nameOf(one), one.vulnerability, one.cve, one.package, one.kind, one.version].join(), one]));
     const release = ({repository: name, tag, digest}) =>
         link(imageAddress(name, digest), breakable(`${name}:${tag}`));
 
-    return [table(['image', ...FINDING_HEADS, 'stage', 'runs in', 'fixed by'], [...rows.values()].map((one) => [
+    return table(['image', ...FINDING_HEADS, 'stage', 'runs in', 'fixed by'], [...rows.values()].map((one) => [
         one.tags.length > 0 ? link(address('image', nameOf(one)), breakable(nameOf(one))) : referenceLink(one),
         ...findingCells(one),
         one.stage && link(address('stage', `${one.pipeline}/${one.stage}`), one.stage),
         one.runs_in.map((holder) => mark('place', holder)),
-        one.mended_by && release(one.mended_by)])), epochNote(list)];
+        one.mended_by && release(one.mended_by)]));
 }

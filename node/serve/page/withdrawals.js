@@ -8,6 +8,7 @@ import {orRefusal} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {h, mark, section} from './elements.js';
 import {code, short} from './formats.js';
+import {stagesOf} from './gates.js';
 import {imageAddress, isOfEvidence} from './references.js';
 
 /* --- states ---------------------------------------------------------------------------------------------------- */
@@ -59,7 +60,7 @@ export function releaseEffects(plan) {
         ...stops.map((id) => h('li', {class: 'wait'}, 'Stops ', link(address('promotion', id), 'an open promotion'),
             ' of a withdrawn release')),
         ...kept.map(({repository: name, tag, is_channel: isChannel}) => h('li', {class: 'wait'}, code(`${name}:${tag}`),
-            ' stays on a withdrawn release', !isChannel && ', so Flux and Argo CD Image Updater can still select it'))];
+            isChannel ? ' still serves a withdrawn release' : ' stays on a withdrawn release'))];
 
     return lines.length > 0 && h('ul', {class: 'effects'}, lines);
 }
@@ -96,7 +97,7 @@ export function withdrawEntries(repo, digest, tags) {
  */
 export function withdrawButton(known, about, pipelines) {
     const release = about?.may_promote && known.releases?.find((one) => one.repository === about.name);
-    const rules = release && pipelines.find(({name}) => name === release.pipeline)?.document.stages
+    const rules = release && stagesOf(pipelines.find(({name}) => name === release.pipeline)?.document)
         .find(({name}) => name === release.stage);
     const tags = known.residence.filter((one) => one.repository === about?.name && one.to === null &&
         !isOfEvidence(one.tag)).map(({tag}) => tag);
@@ -123,8 +124,8 @@ function askToWithdraw({repository: name, pipeline, stage: to, state}, digest, t
     };
     const preview = async () => {
         show(await tryOut(request()));
-        return [h('p', {}, 'A withdrawn release is not current, and goes to no later stage until somebody promotes it ',
-            `to ${to} again. No earlier release comes back.`), result];
+        return [!isWithdrawn && h('p', {}, 'Its channels go to their best remaining release, and it goes to no later ',
+            'stage. Its tags leave the tag list, but can still be pulled.'), result];
     };
 
     confirmAction({

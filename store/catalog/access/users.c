@@ -15,6 +15,7 @@
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/leavers.h"
 #include "store/catalog/access/metrics_robots.h"
+#include "store/catalog/access/places.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/apply.h"
@@ -521,6 +522,7 @@ void apply_user_delete(const struct command_context *context, struct unpacker *b
     groups_forget(context, name);
     robot_forget(context, name);
     metrics_robots_forget(context->txn, name);
+    places_vacate(context->txn, name);
     keys_forget(context, name);
     imported_forget(context, name);
     external_forget(context, name);

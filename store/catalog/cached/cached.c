@@ -1,4 +1,4 @@
-/* Content of remotes from their upstreams: remote.manifest and remote.tag.
+/* Content of remotes from their upstreams: remote.manifest, remote.tag and remote.listed.
  *   TABLE_GONE_TAGS: repository, tag -> when the upstream was found without it */
 
 #include "store/catalog/cached/cached.h"
@@ -18,6 +18,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unlisted_tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
@@ -459,5 +460,55 @@ void apply_remote_tag(const struct command_context *context, struct unpacker *bo
         (void)tag_point(&acting, news.tag, &news.digest, outcome);
     } else {
         tag_lose(&acting, news.tag, news.gone_ms, outcome);
+    }
+}
+
+/* --- remote.listed: [repository, [[tag, is listed], ...]] ------------------------------------- */
+
+void command_remote_listed(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           struct bytes repository, const struct listed_tag *tags, size_t n)
+{
+    command_begin(out, COMMAND_REMOTE_LISTED, id, actor);
+    pack_array(out, 2);
+    pack_string(out, repository);
+    pack_array(out, n);
+    for (size_t i = 0; i < n; i++) {
+        pack_array(out, 2);
+        pack_string(out, tags[i].name);
+        pack_bool(out, tags[i].is_listed);
+    }
+}
+
+void apply_remote_listed(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome)
+{
+    struct listed_tag tags[REMOTE_LISTED_MAX];
+    struct acting acting;
+    struct bytes repository;
+    size_t n;
+
+    unpack_array_of(body, 2);
+    repository = unpack_string(body, NAME_MAX_SIZE);
+    n = unpack_array(body);
+    if (!count_check(n, REMOTE_LISTED_MAX, "tags", outcome)) {
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        unpack_array_of(body, 2);
+        tags[i].name = unpack_string(body, TAG_MAX_SIZE);
+        tags[i].is_listed = unpack_bool(body);
+    }
+    if (!body_check(body, outcome) || !act_as_remote(context, repository, &acting, outcome)) {
+        return;
+    }
+    if (acting.remote.frozen_ms > 0) {
+        (void)outcome_fail(outcome, ERROR_CONFLICT, "the remote is frozen");
+    }
+    for (size_t i = 0; i < n && outcome->error == OK; i++) {
+        if (!tag_is_valid(tags[i].name)) {
+            (void)outcome_fail(outcome, ERROR_INVALID, "invalid tag");
+        } else {
+            (tags[i].is_listed ? tag_relist : tag_unlist)(context->txn, repository, tags[i].name);
+        }
     }
 }

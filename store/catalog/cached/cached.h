@@ -19,6 +19,7 @@ struct made_manifest;
 constexpr unsigned REMOTE_MANIFESTS_MAX = 64;
 constexpr unsigned REMOTE_TAGS_MAX = 64;
 constexpr unsigned REMOTE_BLOBS_MAX = 1000;
+constexpr unsigned REMOTE_LISTED_MAX = 256;
 
 /* A config or layer that is here now. */
 struct cached_blob {
@@ -66,6 +67,17 @@ struct cached_tag_update {
  * ERROR_DENIED: blocked. */
 void command_remote_tag(struct buffer *out, const struct command_id *id, struct bytes actor,
                         const struct cached_tag_update *news);
+
+/* A cached tag, and whether the upstream's tag list has it. */
+struct listed_tag {
+    struct bytes name;
+    bool is_listed;
+};
+
+/* Lists or unlists at most REMOTE_LISTED_MAX tags (store/catalog/content/unlisted_tags.h), and
+ * skips those that are not here. Needs LEVEL_12. ERROR_CONFLICT: the remote is frozen. */
+void command_remote_listed(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           struct bytes repository, const struct listed_tag *tags, size_t n);
 
 /* The time since when the upstream no longer has the tag; 0: it has it, as far as is known. */
 uint64_t catalog_tag_gone(struct catalog_txn *txn, struct bytes repository, struct bytes tag);

@@ -76,6 +76,13 @@ bool artifact_is_chart_part(const char *media_type)
            strcmp(media_type, "application/vnd.cncf.helm.chart.content.v1.tar+gzip") == 0;
 }
 
+bool artifact_is_deployable_part(struct bytes media_type)
+{
+    return bytes_equal_string(media_type, "application/wasm") ||
+           bytes_ends_with(media_type, BYTES_LITERAL("+wasm")) ||
+           bytes_starts_with(media_type, BYTES_LITERAL("application/vnd.cncf.flux.content."));
+}
+
 bool artifact_is_taken_as(const struct manifest_record *manifest, struct bytes name)
 {
     uint64_t note = artifact_type_note(type_of_name(name));

@@ -37,6 +37,10 @@ bool artifact_may_run(const struct manifest_record *manifest);
 uint64_t artifact_type_note(struct bytes type);
 /* True for the media types of a chart's config and content, which Helm finds in any descriptor. */
 bool artifact_is_chart_part(const char *media_type);
+/* True for the media types of WebAssembly modules and of Flux's artifacts. A layer of such a type
+ * has the note of ARTIFACT_DEPLOYABLE, which is no media type. */
+bool artifact_is_deployable_part(struct bytes media_type);
+#define ARTIFACT_DEPLOYABLE "deployable part"
 /* True if the manifest states this type, or has such a note. name: "chart", or a type. */
 bool artifact_is_taken_as(const struct manifest_record *manifest, struct bytes name);
 /* True if an earlier version stored the manifest without the note of its config. */

@@ -12,6 +12,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/content/repository_record.h"
+#include "store/catalog/content/reserved_names.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
@@ -64,7 +65,8 @@ bool repository_check_push(struct catalog_txn *txn, struct bytes repository,
     if (!repository_check_open(txn, repository, outcome)) {
         return false;
     }
-    error = owners_admit(txn, repository, &why);
+    error = reserved_name_check(txn, repository, &why);
+    error = error != OK ? error : owners_admit(txn, repository, &why);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "%s", why.text);
     } else if (catalog_alias(txn, repository, &alias) == OK) {

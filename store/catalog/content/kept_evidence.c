@@ -14,6 +14,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
@@ -147,6 +148,8 @@ void subject_records_forget(struct catalog_txn *txn, const struct digest *subjec
 
 /* --- keeping ---------------------------------------------------------------------------------- */
 
+constexpr uint64_t LEVEL_11_BYTES_MAX = 60 * 1024 * 1024;
+
 struct layers {
     struct digest digests[KEPT_EVIDENCE_LAYERS_MAX];
     size_t n;
@@ -161,7 +164,7 @@ static bool list_layers(struct catalog_txn *txn, struct bytes repository,
     struct manifest_record manifest;
     struct reference reference;
     struct blob_record blob;
-    uint64_t bytes = 0;
+    uint64_t room = catalog_level(txn) >= LEVEL_12 ? KEPT_EVIDENCE_BYTES_MAX : LEVEL_11_BYTES_MAX;
 
     out->n = 0;
     if (digest_equal(evidence, subject) ||
@@ -175,10 +178,10 @@ static bool list_layers(struct catalog_txn *txn, struct bytes repository,
         }
         if (out->n == KEPT_EVIDENCE_LAYERS_MAX || digest_equal(&reference.digest, subject) ||
             catalog_linked_blob(txn, repository, &reference.digest, &blob) != OK ||
-            blob.size > KEPT_EVIDENCE_BYTES_MAX - bytes) {
+            blob.size > room) {
             return false;
         }
-        bytes += blob.size;
+        room -= blob.size;
         out->digests[out->n++] = reference.digest;
     }
     return true;

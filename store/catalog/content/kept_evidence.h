@@ -13,7 +13,7 @@
 
 /* Gates cannot read a larger attachment, and tell users to delete it, so it is not kept. */
 constexpr unsigned KEPT_EVIDENCE_LAYERS_MAX = 100;
-constexpr uint64_t KEPT_EVIDENCE_BYTES_MAX = 60 * 1024 * 1024;
+constexpr uint64_t KEPT_EVIDENCE_BYTES_MAX = 124 * 1024 * 1024;
 
 struct kept_evidence {
     struct digest evidence;

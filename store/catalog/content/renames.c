@@ -23,6 +23,7 @@
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/repository_record.h"
+#include "store/catalog/content/reserved_names.h"
 #include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/wanted_copies.h"
@@ -72,10 +73,12 @@ bool alias_has_ended(struct catalog_txn *txn, const struct alias *alias)
     return alias->until_ms <= stamp_time(txn, catalog_last_stamp(txn));
 }
 
+/* Under a reserved name, an alias would serve whatever is pushed to its repository. */
 static bool counts(struct catalog_txn *txn, const struct alias *alias)
 {
     return !alias_has_ended(txn, alias) && !remote_of_repository(txn, alias->name, NULL) &&
-           catalog_repository_exists(txn, alias->name) != OK && !stage_overrules(txn, alias->name);
+           catalog_repository_exists(txn, alias->name) != OK &&
+           !stage_overrules(txn, alias->name) && !name_is_reserved(txn, alias->name, NULL);
 }
 
 enum error catalog_alias(struct catalog_txn *txn, struct bytes name, struct alias *out)
@@ -154,6 +157,8 @@ static const struct moved {
     {TABLE_RELEASE_LISTS, TABLE_META},
     {TABLE_WITHDRAWALS, TABLE_META},
     {TABLE_DELETED_VERSIONS, TABLE_META},
+    {TABLE_RELEASES, TABLE_META},
+    {TABLE_UNLISTED_TAGS, TABLE_META},
     {TABLE_TAG_ENDS, TABLE_TAG_END_ORDER},
 };
 constexpr size_t MOVED_N = sizeof moved / sizeof moved[0];
@@ -376,7 +381,8 @@ static bool names_are_valid(const struct command_context *context, struct bytes 
     if (!repository_check_open(txn, from, outcome) || !repository_check_open(txn, to, outcome)) {
         return false;
     }
-    error = owners_admit(txn, to, &why);
+    error = reserved_name_check(txn, to, &why);
+    error = error != OK ? error : owners_admit(txn, to, &why);
     if (error != OK) {
         (void)outcome_fail(outcome, error, "%s", why.text);
     } else if (catalog_repository_exists(txn, from) != OK) {

@@ -89,22 +89,28 @@ static bool was_given_in(const struct result_scope *scope, struct bytes pipeline
     return false;
 }
 
-enum result_reach result_reach(struct catalog_txn *txn, const struct result_scope *scope,
+bool repository_is_in_pipeline(struct catalog_txn *txn, struct bytes repository,
                                struct bytes pipeline)
 {
     struct stage_rule rule;
-    struct bytes repository;
 
+    STAGE_RULE_FOR_EACH_OF (rule, txn, pipeline) {
+        if (is_in_stage(&rule, repository)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum result_reach result_reach(struct catalog_txn *txn, const struct result_scope *scope,
+                               struct bytes pipeline)
+{
     if (scope->repository.size == 0 || was_given_in(scope, pipeline)) {
         return RESULT_OWN;
     }
-    repository = result_repository(txn, scope);
-    STAGE_RULE_FOR_EACH_OF (rule, txn, pipeline) {
-        if (is_in_stage(&rule, repository)) {
-            return RESULT_INHERITED;
-        }
-    }
-    return RESULT_FOREIGN;
+    return repository_is_in_pipeline(txn, result_repository(txn, scope), pipeline)
+               ? RESULT_INHERITED
+               : RESULT_FOREIGN;
 }
 
 bool result_counts_in(struct catalog_txn *txn, const struct result_scope *scope,

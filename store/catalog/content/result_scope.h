@@ -24,6 +24,9 @@ enum result_reach {
     RESULT_OWN,       /* It was given in the pipeline, or for the digest alone. */
 };
 
+/* Is the repository in a stage of the pipeline? It may be in other pipelines too. */
+bool repository_is_in_pipeline(struct catalog_txn *txn, struct bytes repository,
+                               struct bytes pipeline);
 /* Does the result count for the pipeline? */
 enum result_reach result_reach(struct catalog_txn *txn, const struct result_scope *scope,
                                struct bytes pipeline);

@@ -17,6 +17,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tag_expiries.h"
+#include "store/catalog/content/unlisted_tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/keys.h"
@@ -314,6 +315,7 @@ static void tag_drop_index(const struct command_context *context, struct bytes r
     (void)table_delete(context->txn, TABLE_GONE_TAGS, table_key_view(&key)); /* Only for remotes. */
     newest_remove(context->txn, repository, tag, tag_order_ms(record));
     tag_expiry_clear(context->txn, repository, tag);
+    tag_relist(context->txn, repository, tag);
     interval_close(context, repository, tag, record);
     (void)table_delete(context->txn, TABLE_TAG_PUSHES, table_key_view(&key));
 }

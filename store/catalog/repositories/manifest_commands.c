@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/access/origin_people.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -29,6 +30,7 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
+#include "store/catalog/origins.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
@@ -322,6 +324,24 @@ static void end_waits(const struct command_context *context, const struct put_bo
     }
 }
 
+/* Add the manifest to the repository, with who pushed it. */
+static bool admit_pushed(const struct command_context *context, const struct put_body *put,
+                         struct outcome *outcome)
+{
+    struct image_origin origin = origin_of_action(context->txn, context->actor, context->origin);
+    struct manifest_record facts = put->facts;
+    struct buffer packed;
+    bool is_admitted;
+
+    buffer_init(&packed, ORIGIN_SIZE_MAX);
+    origin_write(&packed, &origin);
+    facts.pusher = context->actor;
+    facts.origin = buffer_view(&packed);
+    is_admitted = manifest_admit(context, put->repository, &put->digest, &facts, outcome);
+    buffer_release(&packed);
+    return is_admitted;
+}
+
 void apply_manifest_put(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
@@ -338,11 +358,9 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
         !references_are_present(context->txn, &put, outcome)) {
         return;
     }
-    put.facts.pusher = context->actor;
-    put.facts.origin = context->origin;
     blob_register(context->txn, &put.digest, put.facts.size, placement_slot_of_digest(&put.digest),
                   &put.claim, context->stamp_ms);
-    if (!manifest_admit(context, put.repository, &put.digest, &put.facts, outcome)) {
+    if (!admit_pushed(context, &put, outcome)) {
         return;
     }
     end_waits(context, &put);

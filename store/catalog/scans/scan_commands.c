@@ -8,10 +8,6 @@
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/content.h"
-#include "store/catalog/content/grace.h"
-#include "store/catalog/content/holders.h"
-#include "store/catalog/placement.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
@@ -88,30 +84,12 @@ static bool database_check(const struct command_context *context, uint64_t datab
 }
 
 /* --- scan.record: [sender, digest, part, its content] ------------------------------------------
- * list, and each blob: [digest, size, slot, [holder, ...], as of]
+ * list:     a blob (scan_blob.h)
  * stored:   [news, result, findings blob, names blob or nil]
  * migrated: [digest of the details, summary, findings blob, names blob or nil]
- * excerpt:  [findings, question, answer] */
-
-static void blob_pack(struct buffer *out, const struct scan_blob *blob)
-{
-    pack_array(out, 5);
-    pack_digest(out, &blob->digest);
-    pack_uint(out, blob->size);
-    pack_uint(out, blob->slot);
-    holders_pack(out, blob->claim.holders, blob->claim.n_holders);
-    pack_uint(out, blob->claim.as_of_ms);
-}
-
-static void blobs_pack(struct buffer *out, const struct scan_blobs *blobs)
-{
-    blob_pack(out, &blobs->findings);
-    if (blobs->names.digest.algorithm != 0) {
-        blob_pack(out, &blobs->names);
-    } else {
-        pack_nil(out);
-    }
-}
+ * excerpt:  [findings, question, answer]
+ *
+ * Only earlier releases propose a blob of names, and the parts "result" and "migrated". */
 
 static void record_begin(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct scanner_record *scanner, const struct digest *digest,
@@ -126,11 +104,10 @@ static void record_begin(struct buffer *out, const struct command_id *id, struct
 
 void command_scan_list(struct buffer *out, const struct command_id *id, struct bytes actor,
                        const struct scanner_record *scanner, const struct digest *digest,
-                       const struct digest *list, uint64_t size, unsigned slot,
-                       const struct claim *claim)
+                       const struct scan_blob *list)
 {
     record_begin(out, id, actor, scanner, digest, PART_LIST);
-    blob_pack(out, &(struct scan_blob){*list, size, slot, *claim});
+    scan_blob_pack(out, list);
 }
 
 void command_scan_failure(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -143,26 +120,15 @@ void command_scan_failure(struct buffer *out, const struct command_id *id, struc
 
 void command_scan_stored(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct scanner_record *scanner, const struct digest *digest,
-                         const struct kept_result *result, const struct scan_blobs *blobs,
+                         const struct kept_result *result, const struct scan_blob *report,
                          struct bytes news)
 {
     record_begin(out, id, actor, scanner, digest, PART_STORED);
     pack_array(out, 4);
     pack_string(out, news);
     kept_result_pack(out, result);
-    blobs_pack(out, blobs);
-}
-
-void command_scan_migrate(struct buffer *out, const struct command_id *id, struct bytes actor,
-                          const struct scanner_record *scanner, const struct digest *digest,
-                          const struct digest *details, struct bytes summary,
-                          const struct scan_blobs *blobs)
-{
-    record_begin(out, id, actor, scanner, digest, PART_MIGRATED);
-    pack_array(out, 4);
-    pack_digest(out, details);
-    pack_string(out, summary);
-    blobs_pack(out, blobs);
+    scan_blob_pack(out, report);
+    pack_nil(out);
 }
 
 void command_scan_excerpt(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -176,48 +142,13 @@ void command_scan_excerpt(struct buffer *out, const struct command_id *id, struc
     pack_bin(out, excerpt->answer);
 }
 
-/* Read a blob, and make its record. is_last: the body ends with it. False: the outcome has failed.
- */
-static bool take_blob(const struct command_context *context, struct unpacker *body, bool is_last,
-                      struct digest *digest, struct outcome *outcome)
-{
-    uint64_t size, slot, holders[HOLDERS_MAX];
-    struct catalog_txn *txn = context->txn;
-    struct claim claim = {.holders = holders};
-    struct blob_record blob;
-
-    unpack_array_of(body, 5);
-    unpack_digest(body, digest);
-    size = unpack_uint(body);
-    slot = unpack_uint(body);
-    claim.n_holders = holders_unpack(body, holders);
-    claim.as_of_ms = unpack_uint(body);
-    if ((is_last || unpack_status(body) != OK) && !body_check(body, outcome)) {
-        return false;
-    }
-    if (digest->algorithm == 0 || slot >= PLACEMENT_SLOTS ||
-        (catalog_blob(txn, digest, &blob) == OK && blob.size != size)) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "the metadata of the package list is malformed");
-        return false;
-    }
-    if (!claim_check(txn, digest, claim.as_of_ms, outcome) ||
-        !write_quorum_check(txn, BYTES_NONE, digest, &claim, outcome)) {
-        return false;
-    }
-    blob_register(txn, digest, size, (unsigned)slot, &claim, context->stamp_ms);
-    if (catalog_uses(txn, digest) == 0) {
-        blob_set_copies(txn, digest, 0, true, STORE_DISK);
-    }
-    return true;
-}
-
 /* The two blobs with which a body ends. */
 static bool take_blobs(const struct command_context *context, struct unpacker *body,
                        struct kept_result *result, struct outcome *outcome)
 {
-    return take_blob(context, body, false, &result->findings, outcome) &&
+    return scan_blob_take(context, body, false, &result->findings, outcome) &&
            (unpack_nil(body) ? body_check(body, outcome)
-                             : take_blob(context, body, true, &result->names, outcome));
+                             : scan_blob_take(context, body, true, &result->names, outcome));
 }
 
 static void take_list(const struct command_context *context, struct unpacker *body,
@@ -226,7 +157,7 @@ static void take_list(const struct command_context *context, struct unpacker *bo
     struct scan_record row;
     struct digest list;
 
-    if (take_blob(context, body, true, &list, outcome)) {
+    if (scan_blob_take(context, body, true, &list, outcome)) {
         row = scan_row_read(context->txn, digest, scanner);
         row.offered_list = list;
         scan_row_write(context->txn, &row);
@@ -462,7 +393,7 @@ static bool row_renew(struct catalog_txn *txn, struct bytes scanner,
     row = scan_row_read(txn, &image->digest, scanner);
     if (!row.has_result || has_newer_result(txn, &row, news->database_ms) ||
         !bytes_equal(image->fingerprint, row.result.fingerprint) ||
-        scan_is_lost(txn, &row.result)) {
+        scan_is_lost(txn, &row.result) || scan_awaits_upgrade(txn, &row)) {
         return false;
     }
     row.result.time_ms = news->time_ms;

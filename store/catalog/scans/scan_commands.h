@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/pack.h"
-#include "store/catalog/content/content.h"
+#include "store/catalog/scans/scan_blob.h"
 #include "store/catalog/scans/scans.h"
 
 #include <stddef.h>
@@ -23,13 +23,10 @@ struct scanner_record;
 
 constexpr unsigned SCAN_SAME_MAX = 1000;
 
-/* Hand in a package list that holders have stored, as for blob.commit
- * (store/catalog/repositories/blob_commands.h), with its errors. It is kept until the row's next
- * list, result or failure. */
+/* Hand in a package list. It is kept until the row's next list, result or failure. */
 void command_scan_list(struct buffer *out, const struct command_id *id, struct bytes actor,
                        const struct scanner_record *scanner, const struct digest *digest,
-                       const struct digest *list, uint64_t size, unsigned slot,
-                       const struct claim *claim);
+                       const struct scan_blob *list);
 /* Note a failure. An older result stays. */
 void command_scan_failure(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct scanner_record *scanner, const struct digest *digest,
@@ -39,33 +36,15 @@ void command_scan_failure(struct buffer *out, const struct command_id *id, struc
 
 constexpr size_t SCAN_NEWS_MAX = 256 * 1024; /* In bytes. */
 
-/* A blob that holders have stored, as for blob.commit, with its errors. */
-struct scan_blob {
-    struct digest digest; /* Algorithm 0: there is none. */
-    uint64_t size;
-    unsigned slot;
-    struct claim claim;
-};
-
-struct scan_blobs {
-    struct scan_blob findings, names;
-};
-
 /* Replace the result, and end a failure. ERROR_CONFLICT: the row's result is of a newer database.
  * ERROR_BLOB_UNKNOWN: the package list is neither the row's nor the offered one; knowing a digest
- * gives no right to a blob. The result's details are the summary of these blobs. news: for
+ * gives no right to a blob. The result's details are the summary of the report. news: for
  * promotion/, see scan_record_has_news(); may be empty. */
 void command_scan_stored(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct scanner_record *scanner, const struct digest *digest,
-                         const struct kept_result *result, const struct scan_blobs *blobs,
+                         const struct kept_result *result, const struct scan_blob *report,
                          struct bytes news);
-/* Migrate a row without blobs. details: the SHA-256 of its details. ERROR_CONFLICT: it has changed.
- * The image need not be covered any longer. */
-void command_scan_migrate(struct buffer *out, const struct command_id *id, struct bytes actor,
-                          const struct scanner_record *scanner, const struct digest *digest,
-                          const struct digest *details, struct bytes summary,
-                          const struct scan_blobs *blobs);
-/* Keep an excerpt of these findings. ERROR_CONFLICT: the row has others by now. */
+/* Below LEVEL_12: keep an excerpt of these findings. ERROR_CONFLICT: the row has others by now. */
 void command_scan_excerpt(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct scanner_record *scanner, const struct digest *digest,
                           const struct digest *findings, const struct scan_excerpt *excerpt);
@@ -78,7 +57,8 @@ struct scan_renewal {
 };
 /* These images, at most SCAN_SAME_MAX, have the same findings as before: their results get the
  * time, the version and the database's time, and their failures end. Skips rows with another
- * fingerprint or a newer database, and those whose blobs are lost. */
+ * fingerprint or a newer database, those whose blobs are lost, and those that
+ * scan_awaits_upgrade(). */
 void command_scan_same(struct buffer *out, const struct command_id *id, struct bytes actor,
                        const struct scanner_record *scanner, struct bytes tool_version,
                        uint64_t database_ms, const struct scan_renewal *images, size_t n);

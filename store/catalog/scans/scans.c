@@ -15,15 +15,16 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json_span.h"
 #include "base/pack.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_state.h"
-#include "store/catalog/content/grace.h"
-#include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
+#include "store/catalog/scans/scan_blob.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
@@ -150,17 +151,23 @@ struct scan_record scan_row_read(struct catalog_txn *txn, const struct digest *d
     return row;
 }
 
-static bool is_blob_lost(struct catalog_txn *txn, const struct digest *digest)
-{
-    struct blob_record blob;
-
-    return digest->algorithm != 0 &&
-           (catalog_blob(txn, digest, &blob) != OK || catalog_blob_is_lost(txn, &blob));
-}
-
 bool scan_is_lost(struct catalog_txn *txn, const struct kept_result *result)
 {
-    return is_blob_lost(txn, &result->findings) || is_blob_lost(txn, &result->names);
+    return scan_blob_is_lost(txn, &result->findings) || scan_blob_is_lost(txn, &result->names);
+}
+
+bool scan_awaits_upgrade(struct catalog_txn *txn, const struct scan_record *row)
+{
+    static const char *const keys[] = {"report", NULL};
+    struct bytes report = BYTES_NONE;
+
+    if (!row->has_result || catalog_level(txn) < LEVEL_12) {
+        return false;
+    }
+    if (row->result.findings.algorithm != 0) {
+        json_span_members(row->result.details, keys, &report);
+    }
+    return report.size == 0;
 }
 
 enum error catalog_scan(struct catalog_txn *txn, const struct digest *digest, struct bytes scanner,
@@ -183,19 +190,6 @@ enum error catalog_scan(struct catalog_txn *txn, const struct digest *digest, st
         return out->has_result || out->has_failure ? OK : ERROR_NOT_FOUND;
     }
     return ERROR_NOT_FOUND;
-}
-
-void scan_blob_exchange(struct catalog_txn *txn, const struct digest *from, const struct digest *to)
-{
-    if (digest_equal(from, to)) {
-        return;
-    }
-    if (to->algorithm != 0) {
-        content_ref(txn, to);
-    }
-    if (from->algorithm != 0 && content_unref(txn, from)) {
-        grace_grant(txn, BYTES_NONE, from, GRACE_DELETION, command_stamp(txn));
-    }
 }
 
 void scan_row_write(struct catalog_txn *txn, const struct scan_record *row)

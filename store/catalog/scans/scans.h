@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/scans/scan_blob.h"
 #include "store/catalog/table.h"
 
 #include <stddef.h>
@@ -16,8 +17,8 @@
  *
  * A row keeps the image's package list: a blob of no repository, which counts for no quota. It has
  * the cluster's number of copies, but is replaceable (store/catalog/content/holders.h): if all are
- * lost, the layers are read again. The same holds for the two blobs of its result, until a
- * receipt keeps the findings (promotion/record/kept_scans.h). */
+ * lost, the layers are read again. The same holds for the report of its result, until a
+ * receipt keeps it (promotion/record/kept_scans.h). */
 
 constexpr size_t SCAN_DETAILS_MAX = 64 * 1024;
 constexpr size_t SCAN_NAMES_MAX = 128 * 1024;
@@ -34,17 +35,16 @@ struct kept_result {
     uint64_t database_ms; /* When the database was built. */
     struct bytes system;  /* "debian 12.1"; empty: none was found. */
     uint64_t n_packages;
-    struct bytes installed; /* Their names and versions (promotion/evidence/scan_result.h). */
-    /* JSON, as in facts (promotion/evidence/report.c). scan.same does not rewrite it: its "time"
-     * and "dbTime" give way to the times above. */
+    struct bytes installed; /* Their names and versions. Only in rows without blobs. */
+    /* The summary (promotion/reports/scan_report.h), as JSON. scan.same does not rewrite it: its
+     * "time" and "dbTime" give way to the times above. */
     struct bytes details;
     struct bytes fingerprint;   /* The findings' fingerprint, which is only ever compared. */
     struct digest package_list; /* algorithm 0: none. */
-    /* From LEVEL_8 on, the findings and the names of the packages are blobs
-     * (promotion/evidence/scan_blobs.h); details is then only a summary, and installed is empty.
-     * findings has algorithm 0 in a row that was stored earlier and is not migrated yet: its
-     * details and installed have everything. names also has algorithm 0 if there are no names. */
-    struct digest findings, names;
+    /* The blob of the report. Algorithm 0: the row was stored below LEVEL_8, and its details have
+     * the findings. */
+    struct digest findings;
+    struct digest names;   /* A blob that earlier releases stored; algorithm 0: none. */
     struct bytes excerpts; /* See scan_excerpt_find(). Not for commands. */
 };
 
@@ -81,18 +81,16 @@ bool scan_unpack(struct bytes key, struct bytes value, struct scan_record *out);
 
 /* Have all copies of one of the result's blobs been lost? */
 bool scan_is_lost(struct catalog_txn *txn, const struct kept_result *result);
+/* Is the cluster at LEVEL_12, while the row has a result that was stored below it? No gate accepts
+ * such a result, so the image must be matched again. */
+bool scan_awaits_upgrade(struct catalog_txn *txn, const struct scan_record *row);
 
-/* An excerpt is what a node has read in the findings to answer one question of a gate
- * (promotion/gates/scan_judge.h). It ends when the findings change, and with the row's next excerpt
- * or renewal once it is a day old. False: there is none. *out is borrowed like the result. */
+/* Below LEVEL_12, an excerpt is what a node has read in the findings to answer one question of a
+ * gate (promotion/gates/scan_judge.h). It ends when the findings change, and with the row's next
+ * excerpt or renewal once it is a day old. False: there is none. *out is borrowed like the result.
+ */
 bool scan_excerpt_find(const struct kept_result *result, const struct digest *question,
                        struct bytes *out);
-
-/* In apply: move one use from a blob of a result to another; either may have algorithm 0. Any
- * record may keep a result's findings in this way: from none when it is written, to none when it
- * ends. The blob `to` must have a record, as those of a row have. */
-void scan_blob_exchange(struct catalog_txn *txn, const struct digest *from,
-                        const struct digest *to);
 
 /* Does a repository that the scanner covers have the digest as a runnable image? */
 struct scanner_record;

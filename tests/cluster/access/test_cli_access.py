@@ -116,7 +116,8 @@ def test_removing_people_names_the_gates_that_need_them(node, name):
     run(node, "group", "create", name, "--member", ann, "--member", bob)
     document = stages(name, [{"id": "eyes", "type": "approvals", "rules": [{"users": [f"group:{name}"], "min": 2}]},
                              {"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": "ci" + name}]}])
-    assert put_json(node, 1, f"/api/v1/pipelines/{name}", {**document, "changes": {"users": [bob]}}).status == 200
+    changes = {"users": [bob], "min": 1}
+    assert put_json(node, 1, f"/api/v1/pipelines/{name}", {**document, "changes": changes}).status == 200
     eyes, vote = "the gate eyes of stage prod can no longer pass", "the vote on changes can no longer pass"
 
     for change in (("group", "delete", name), ("group", "update", name, "--remove-member", bob),
@@ -151,8 +152,8 @@ def test_patterns_with_a_star_in_the_middle_count_exactly_for_approvers(node, na
 def test_approvers_count_as_different_people(node, name):
     ann, bob = (new_approver(node, who + name, "prod/**")[0] for who in ("ann", "bob"))
     distinct = {"type": "approvals", "distinct": True, "rules": [{"users": [ann]}, {"users": [ann, bob]}]}
-    either = {"id": "either", "type": "any", "gates": [{"id": who, "type": "approvals", "rules": [{"users": [who]}]}
-                                                       for who in (ann, bob)]}
+    either = {"id": "either", "type": "any", "gates": [{"id": who, "type": "approvals", "rules": [{"users": [who]}],
+                                                        "distinct": False} for who in (ann, bob)]}
     document = stages(name, [{"id": "two", **distinct}, either])
     assert put_json(node, 1, f"/api/v1/pipelines/{name}", document).status == 200
     assert name not in json.dumps(node.call(1, "/api/v1/access/shortfalls").json())

@@ -113,7 +113,7 @@ def test_an_open_promotion_needs_the_account_and_its_right(cluster, name, way, e
     assert ended["state"] == end_state, ended
     if end_state == "cancelled":
         assert ended["code"] == "REQUESTER_NOT_ELIGIBLE"
-        assert "can request it again" in command.run(cluster, "why", promotion, code=2)
+        assert "can request the promotion again" in command.run(cluster, "why", promotion, code=2)
         assert cluster.call(1, f"/v2/{name}/prod/app/manifests/1").status == 404
         assert change(cluster, "POST", "/api/v1/promotions", {**request, "wait": 30}).json()["state"] == "committed"
 

@@ -342,14 +342,30 @@ def test_a_key_names_the_person_behind_the_job(trusting, issuer, run):
     linked = run("user", "link", "issuers-ann", "--issuer", "github", "--id", "583231", env=env)
     assert linked.returncode == 0, linked
     added = run("trust", "create", "by-person", "--issuer", "github", *RULE, "--claim", "ref=refs/heads/people",
-                "--person-claim", "actor_id", env=env)
-    assert added.returncode == 0, added
+                env=env)
+    assert added.returncode == 0 and "caisson user link USER --issuer github --id ID" in added.stderr, added
     for actor, person in (("583231", "issuers-ann"), ("1", None)):
         key = exchange(trusting, 2, issuer.keys[0].token(issuer.claims(ref="refs/heads/people", actor_id=actor))).json()
         claims = key["password"].split(".")[1]
         job = json.loads(base64.urlsafe_b64decode(claims + "=" * (-len(claims) % 4)))["job"]
         assert (key["username"], job.get("person")) == ("by-person", person)
+        assert job["starter_id"] == actor
         assert (job["repository_id"], job["run"], job["commit"]) == ("456", "789", "c" * 40)
+
+
+def test_an_event_of_outsiders_needs_a_rule_that_names_it(trusting, issuer, run):
+    def log_in(event):
+        return exchange(trusting, 1, issuer.keys[0].token(issuer.claims(event_name=event)))
+
+    env = admin_env(trusting, 1)
+    refused = log_in("pull_request_target")
+    assert log_in("push").status == 200 and refused.status == 401, refused
+    added = run("trust", "create", "previews", "--issuer", "github", *RULE, "--claim", "event_name=pull_request_target",
+                env=env)
+    assert added.returncode == 0, added
+    assert log_in("pull_request_target").json()["username"] == "previews"
+    assert log_in("issue_comment").status == 401
+    assert run("trust", "delete", "previews", "--yes", env=env).returncode == 0
 
 
 @pytest.mark.slow

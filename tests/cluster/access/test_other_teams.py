@@ -63,7 +63,9 @@ class Teams:
             {"repositories": "dev/zebra-repository/**", "actions": ["pull", "push"]}]})["key"])
         self.worker = ScanWorker(cluster, "dev/**", name="scanner")
         override = {"users": ["chief", "deputy", "lead"], "min": 2}
-        self.do("PUT", "pipelines/shop", {"pipeline": "shop", "keys": {"registry": {"scanner": "scanner"}}, "stages": [
+        keys = {"registry": {"scanner": "scanner"}}
+        # Releases return after a rollback, so that warnings quote it.
+        self.do("PUT", "pipelines/shop", {"pipeline": "shop", "keys": keys, "forwardOnly": False, "stages": [
             {"name": "dev", "repos": "dev/**", "write": "open"}, stage("prod"), stage("held", [PEOPLE]),
             stage("guarded", [PEOPLE, TICKET], override=override), stage("checked", CHECKS),
             stage("warned", [{**gate, "mode": "warn"} for gate in CHECKS])]})
@@ -325,8 +327,9 @@ def test_a_part_of_a_promotion_keeps_its_own_texts(teams):
                        for login in (teams.chief, teams.lead))
         assert {id_: (gate["result"], gate.get("code")) for id_, gate in part.items()} == {
             id_: (gate["result"], gate.get("code")) for id_, gate in whole.items()}
-        assert part["e2e"]["fixes"] == [step for step in whole["e2e"]["fixes"] if step.startswith(f"dev/{own}:")] != []
-        assert (part["e2e"]["detail"] == whole["e2e"]["detail"]) == (first == OWN)
+        assert part["e2e"]["fixes"] == [step for step in whole["e2e"]["fixes"] if f" dev/{own} " in step] != []
+        assert f" dev/{own} " in part["e2e"]["detail"] and HIDDEN not in part["e2e"]["detail"]
+        assert HIDDEN in whole["e2e"]["detail"]
         assert "topic" not in whole["e2e"] and "topic" not in part["e2e"]
         # The hidden team has the same right to the texts about its own image.
         gates = {gate["id"]: gate for gate in teams.do("GET", path, auth=teams.owner)["gates"]}

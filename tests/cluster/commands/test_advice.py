@@ -67,9 +67,9 @@ def test_no_command_says_done_when_nothing_was(cluster, cli, tmp_path):
 
     lock = ("stage", "lockfile", "test", "--pipeline", name, "--format", "env", "--tag")
     assert cli(*lock, "1.0").returncode == 0
-    missing, strict = cli(*lock, "stable"), cli(*lock, "stable", "--strict")
-    assert missing.returncode == 0 and f"test/{name}/web has no tag stable" in missing.stderr, missing
-    assert strict.returncode == 1 and strict.stdout == "", strict
+    for missing in cli(*lock, "stable"), cli(*lock, "stable", "--strict"):
+        assert (missing.returncode, missing.stdout) == (1, ""), missing
+        assert f"test/{name}/web has no tag stable" in missing.stderr, missing
     beyond = cli("stage", "show", "prod", "--pipeline", name, "--revision", 1)
     assert "no revision yet" in beyond.stderr, beyond
 

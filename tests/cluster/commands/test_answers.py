@@ -123,8 +123,9 @@ def test_a_node_without_pages_does_not_repeat_the_list(ask):
 
 
 def test_output_that_cannot_be_written_is_an_error(ask):
+    lock = {"is_complete": True, "images": [{"repository": "prod/web"}]}
     with open("/dev/full", "w", encoding="utf-8") as full:
-        done = ask(lambda _: (200, {"images": []}), "stage", "lockfile", "prod", "--pipeline", "shop", stdout=full)
+        done = ask(lambda _: (200, lock), "stage", "lockfile", "prod", "--pipeline", "shop", stdout=full)
     assert done.returncode == 1 and "could not be written" in done.stderr, done
 
 

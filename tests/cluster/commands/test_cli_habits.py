@@ -13,6 +13,8 @@ PIPELINE = """kind: pipeline
 name: shop
 keys:
   ci:
+    builders: ["https://ci.example/*"]
+    verifiers: ["https://verifier.example"]
     pem: |
       -----BEGIN PUBLIC KEY-----
       MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEvS86ECLpGSvwqgvvvjG89a12VFP6

@@ -54,7 +54,7 @@ class Registry:
         self.send("promotions", {"pipeline": "shop", "to": "prod", "wait": 60, "items": items}, method="POST")
 
     def fill_stages(self):
-        self.send("pipelines/shop", {"pipeline": "shop", "stages": [
+        self.send("pipelines/shop", {"pipeline": "shop", "forwardOnly": False, "stages": [
             {"name": "dev", "repos": "dev/*", "write": "open"},
             {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev"}]})
         self.push("dev/big", range(IMAGES))
@@ -91,7 +91,7 @@ class Registry:
         return rows
 
     def stable(self):
-        lock = json.loads(self.run("stage", "lockfile", "prod", *SHOP, "--tag", "stable"))
+        lock = json.loads(self.run("stage", "lockfile", "prod", *SHOP, "--tag", "stable", "--partial"))
         return {image["repository"]: image["digest"] for image in lock["images"]}
 
 

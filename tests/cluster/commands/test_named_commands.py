@@ -7,13 +7,12 @@ import pytest
 import caisson
 
 FOLDERS = ("base", "raft", "store", "promotion", "node", "cli", "scripts/packaging")
-# apply stores these names, so they cannot change. promotion/wording/remedy_wordings.c replaces them in all answers.
+# apply stores these names, so they cannot change. promotion/wording/migrations/ replaces them in all answers.
 STORED = {
     "promotion/evaluation/link.c": {"freeze lift", "quarantine lift"},
-    "promotion/gates/replicated.c": {"verify-copies"},
-    "promotion/gates/status.c": {"status-check"},
     "promotion/pipelines/policy_load.c": {"pipeline apply"},
     "promotion/plans/plan_restoring.c": {"env"},
+    "promotion/wording/migrations/former_wordings.c": {"status-check", "verify-copies"},
     "store/catalog/access/joining.c": {"cluster token"},  # Only in the replay of a log from before level 7.
 }
 # These follow "caisson" in a sentence, or in the label of a key or a file.

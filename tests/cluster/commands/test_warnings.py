@@ -83,9 +83,9 @@ CASES = {
     "a gate that nobody can pass": Case("cannot pass", GOOD, pipeline(approvals(users=["group:leads"], min=3))),
     "a mistyped group": Case("'group:laeds', but there is no such group", GOOD,
                              pipeline(approvals(users=["group:laeds"]))),
-    "a key without builders": Case(
-        "no evidence can satisfy it: none of its valid signers has builders that match the gate's builder_ids",
-        GOOD, pipeline({"id": "built", "type": "provenance", "builder_ids": ["ci"]}) | {"keys": {"ci": {"pem": KEY}}},
+    "an expired key": Case(
+        "no evidence can satisfy it: all its signers are revoked or expired", GOOD,
+        pipeline({"id": "signed", "type": "signature"}) | {"keys": {"ci": {"pem": KEY, "not_after": "2020-01-01"}}},
         is_linted=True),
     "no approval": Case("stage prod is the final stage, but requires no approval", GOOD, pipeline(), is_linted=True),
 }

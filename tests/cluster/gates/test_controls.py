@@ -219,7 +219,7 @@ def test_what_is_quarantined_is_not_served_by_any_node(cluster, run):
     image = cluster.push_image(1, repository, "1.0", name)
     layer = cluster.call(1, f"/v2/{repository}/manifests/1.0").json()["layers"][0]["digest"]
     other = cluster.push_image(1, repository, "2.0", name + "other")
-    done = run("image", "quarantine", layer, "--block-pull", "--reason", "CVE-2026-1111",
+    done = run("image", "quarantine", layer, "--reason", "CVE-2026-1111",
                env=admin_env(cluster, 2))
     assert done.returncode == 0, done.stderr
     hold = done.stdout.split()[1]

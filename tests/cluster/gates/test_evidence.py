@@ -41,7 +41,7 @@ class Shop:
         self.cluster, self.gates = cluster, gates
         self.name = "e" + uuid.uuid4().hex[:8]
         self.repository = f"dev/{self.name}/web"
-        self.set_keys({name: {"pem": keys[name].pem} for name in ("ci", "release") if keys})
+        self.set_keys({name: {"pem": keys[name].pem, "builders": ["*"]} for name in ("ci", "release") if keys})
         self.digest = cluster.push_image(1, self.repository, "1.0", self.name)
 
     def set_keys(self, keys):
@@ -151,7 +151,7 @@ def test_reports_are_believed_from_their_signers_and_the_newest_counts(cluster, 
 
 @pytest.mark.slow
 def test_teams_with_one_digest_do_not_see_each_others_verdicts(cluster, keys):
-    gate = {"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}
+    gate = {"id": "scan", "type": "vulnerabilities", "signers": ["ci"], "max": {"critical": 0}}
     shop, pay = (Shop(cluster, keys, [gate]) for _ in range(2))
     digest = cluster.push_image(1, pay.repository, "1.0", shop.name)
     assert digest == shop.digest
@@ -200,7 +200,7 @@ def test_openvex_excuses_what_does_not_affect_the_image(cluster, keys):
 @pytest.mark.slow
 def test_more_evidence_than_a_verification_takes_into_memory(cluster, keys):
     """Two layers of 34 MB; the limit for all layers together is 64 MiB."""
-    shop = Shop(cluster, keys, [{"id": "sig", "type": "signature"}])
+    shop = Shop(cluster, keys, [{"id": "sig", "type": "signature", "keys": ["ci", "release"]}])
     size = 34_000_000
     layers = [{"mediaType": SIMPLE_SIGNING, "size": size,
                "digest": cluster.push_blob(1, shop.repository, bytes([number]) * size)}
@@ -216,7 +216,7 @@ def test_more_evidence_than_a_verification_takes_into_memory(cluster, keys):
 
 
 def test_a_revoked_key_lets_nothing_through_any_more(cluster, keys):
-    shop = Shop(cluster, keys, [{"id": "sig", "type": "signature"}])
+    shop = Shop(cluster, keys, [{"id": "sig", "type": "signature", "keys": ["ci", "release"]}])
     Attacher(cluster).sign(1, shop.repository, shop.digest, [keys["ci"]])
     assert shop.gate(shop.promote(2, dry_run=True), "sig")["result"] == "pass"
     shop.set_keys({"ci": {"pem": keys["ci"].pem, "revoked": True},
@@ -228,7 +228,7 @@ def test_a_revoked_key_lets_nothing_through_any_more(cluster, keys):
 
 def test_a_report_that_comes_late_is_never_overtaken(cluster, keys):
     """Promotions and bad reports race: images in prod have no bad report, or it came after the commit."""
-    shop = Shop(cluster, keys, [{"id": "tests", "type": "test-result"}])
+    shop = Shop(cluster, keys, [{"id": "tests", "type": "test-result", "signers": ["ci"]}])
     attacher = Attacher(cluster)
     for number in range(6):
         tag = f"2.{number}"
@@ -275,8 +275,8 @@ def push_with_sbom(cluster, shop, tag):
 @pytest.mark.slow
 def test_what_buildkit_puts_into_the_index_is_seen(cluster, keys):
     shop = Shop(cluster, keys, [{"id": "any", "type": "sbom", "signed": False},
-                                {"id": "signed", "type": "sbom"},
-                                {"id": "built", "type": "provenance"}])
+                                {"id": "signed", "type": "sbom", "signers": ["ci"]},
+                                {"id": "built", "type": "provenance", "signers": ["ci"]}])
     push_with_sbom(cluster, shop, "2.0")
     refused = shop.promote(2, tag="2.0", wait=10)
     assert shop.gate(refused, "any")["result"] == "pass", refused
@@ -305,7 +305,7 @@ def test_unsigned_sboms_need_no_key(cluster, keys):
 
 
 def test_an_index_shows_the_evidence_of_its_platforms(cluster, keys):
-    shop, attacher = Shop(cluster, keys, [{"id": "sbom", "type": "sbom"}]), Attacher(cluster)
+    shop, attacher = Shop(cluster, keys, [{"id": "sbom", "type": "sbom", "signers": ["ci"]}]), Attacher(cluster)
     index = push_with_sbom(cluster, shop, "2.0")
     sbom = attacher.attest(1, shop.repository, shop.digest, keys["ci"], "https://spdx.dev/Document",
                            json.loads(spdx(1)))

@@ -1,4 +1,5 @@
 """The pipelines of docs/use/keyless.md let only main through. tests/manual/docs/use/keyless.steps runs its jobs."""
+import itertools
 import json
 import re
 
@@ -96,14 +97,14 @@ class Shop:
             Attacher(self.cluster).attach(1, self.repository, digest, sigstore.BUNDLE, json.dumps(bundle).encode())
         return tag
 
-    def ask(self, tag, **more):
-        return put_json(self.cluster, 1, PROMOTIONS, {"pipeline": self.name, "to": "test", "wait": 0, **more,
-                                                      "items": [{"repo": self.repository, "tag": tag}]}, "POST")
+    def ask(self, tag, node=1, **more):
+        return put_json(self.cluster, node, PROMOTIONS, {"pipeline": self.name, "to": "test", "wait": 0, **more,
+                                                         "items": [{"repo": self.repository, "tag": tag}]}, "POST")
 
-    def failures(self, tag):
+    def failures(self, tag, node=1):
         """Returns the messages of the gates that fail, by their IDs, once the evidence is verified."""
         def decided():
-            answer = self.ask(tag, dry_run=True).json()
+            answer = self.ask(tag, node, dry_run=True).json()
             gates = (answer if "gates" in answer else answer["errors"][0]["detail"])["gates"]
             gates = [gate for gate in gates if gate["id"] in self.gates]
             return all(gate.get("code") != "EVIDENCE_UNVERIFIED" for gate in gates) and gates
@@ -143,20 +144,41 @@ def test_a_refusal_names_the_setting(cluster, tmp_path, system):
 
 
 @pytest.mark.parametrize("system", MAIN)
-def test_an_identity_without_a_repository_gets_a_warning(cluster, tmp_path, system):
+def test_a_subject_alone_means_its_repository_and_ref(cluster, tmp_path, system):
     document = recipe(system)
     identity = document["identities"]["ci"]
     identity.setdefault("subject", "https://gitlab.com/example/web//.gitlab-ci.yml@refs/heads/main")
-    del identity["repository"], identity["repository_id"]
+    for setting in ("repository", "repository_id", "ref"):
+        identity.pop(setting, None)
     shop = Shop(cluster, tmp_path, document)
-    assert re.search("warning.*identity.*repository", shop.apply())
+    assert not re.search("warning.*identity", shop.apply())
     shop.promote(shop.build(MAIN[system]))
+    for case, (job, settings) in REFUSED[system].items():
+        assert bool(shop.failures(shop.build(job))) == (settings != "repository_id"), case
+
+
+def test_a_second_signer_is_refused_until_the_gate_names_its_own(cluster, tmp_path):
+    document = recipe("github")
+    gate = {"id": "signed", "type": "signature"}
+    document["stages"][1]["gates"] = [gate]
+    shop = Shop(cluster, tmp_path, document)
+    shop.apply()
+    ci = document["identities"]["ci"]
+    document["identities"]["scan"] = {**ci, "subject": ci["subject"].replace("build", "scan")}
+    file = tmp_path / "shop.yaml"
+    file.write_text(yaml.safe_dump(shop.document))
+    for words in (("apply", "-f", str(file)), ("config", "lint", "-f", str(file))):
+        assert "as in keys: [" in command.run(cluster, *words, code=64)
+    gate["keys"] = ["ci"]
+    shop.apply()
+    assert shop.failures(shop.build(github_job(job_workflow_ref=WORKFLOW.replace("build", "scan"))))
+    shop.promote(shop.build(MAIN["github"]))
 
 
 def test_a_reusable_workflow_signs_only_for_its_caller(cluster, tmp_path):
     shared = "example/workflows/.github/workflows/image.yml@refs/tags/v1"
     document, url = recipe("github"), f"https://github.com/{shared}"
-    document["identities"]["ci"].update(subject=url, builders=[url])
+    document["identities"]["ci"].update(subject=url, builders=[url], ref="refs/heads/main")
     document["stages"][1]["gates"][1]["builder_ids"] = [url]
     shop = Shop(cluster, tmp_path, document)
     shop.apply()
@@ -206,6 +228,13 @@ def test_a_gate_names_the_provenance_that_contradicts_its_certificate(cluster, t
     assert list(failures) == ["built"] and "commit" in failures["built"], failures
 
 
+def spell_out_stages(document):
+    """Earlier versions have no defaults for these settings."""
+    document["stages"][0]["write"] = "open"
+    for source, stage in itertools.pairwise(document["stages"]):
+        stage.update({"write": "promotion-only", "from": source["name"]})
+
+
 def spoil_proof(bundle):
     bundle["verificationMaterial"]["tlogEntries"][0]["inclusionProof"]["hashes"].reverse()
 
@@ -219,8 +248,8 @@ def test_an_upgrade_verifies_evidence_again(fresh_cluster, tmp_path, released, f
     with versions.binary(released):
         cluster = fresh_cluster()
     document = recipe("github")
-    for setting in ("repository", "repository_id", "ref", "trigger"):
-        del document["identities"]["ci"][setting]
+    del document["identities"]["ci"]["repository_id"]
+    spell_out_stages(document)
     shop = Shop(cluster, tmp_path, document)
     shop.apply()
     promoted, bad, good = (shop.build(MAIN["github"], **faults) for faults in (fault, fault, {}))
@@ -232,4 +261,33 @@ def test_an_upgrade_verifies_evidence_again(fresh_cluster, tmp_path, released, f
     assert not shop.is_in_test(bad)
     shop.promote(good)
     assert shop.is_in_test(promoted)
+    cluster.wait_same_state()
+
+
+@pytest.mark.long
+def test_a_forks_signature_counts_until_all_nodes_are_upgraded(fresh_cluster, tmp_path, released):
+    with versions.binary(released):
+        cluster = fresh_cluster()
+    document = recipe("github")
+    del document["identities"]["ci"]["repository_id"]
+    document["stages"][1]["gates"] = [{"id": "signed", "type": "signature"}]
+    document["identities"]["scan"] = {**document["identities"]["ci"], "subject": "https://github.com/example/scan/**"}
+    spell_out_stages(document)
+    shop = Shop(cluster, tmp_path, document)
+    shop.apply()
+    fork = github_job("mallory/web", job_workflow_ref=WORKFLOW, **ELSEWHERE)
+    bad, good = shop.build(fork), shop.build(MAIN["github"])
+    assert not shop.failures(bad) and not shop.failures(good)
+    for node in (1, 2):
+        versions.run_version(cluster, node, caisson.BINARY)
+    for node in (1, 3):  # The new version does not keep the old one from storing its findings.
+        assert not shop.failures(shop.build(fork), node)
+    versions.run_version(cluster, 3, caisson.BINARY)
+    versions.wait_migrated(cluster)
+    shop.ask(bad)  # At once, so that a result of 0.11 would still be there.
+    assert "repository" in shop.failures(bad)["signed"]
+    assert not shop.is_in_test(bad)
+    shop.apply()
+    assert "does not say which" in " ".join(command.run(cluster, "doctor", code=1).split())
+    shop.promote(good)
     cluster.wait_same_state()

@@ -112,6 +112,10 @@ class Team:
     def add_key(self):
         self.delete_failure()
         self.document["keys"]["next"] = {"pem": Signer(self.signer.key.parent, "next").pem}
+        self.trust_all_keys()
+
+    def trust_all_keys(self):
+        self.document["stages"][1]["gates"][1]["signers"] = list(self.document["keys"])
         put_pipeline(self.cluster, self.document)
 
     def push_again(self):
@@ -201,7 +205,7 @@ def test_a_failure_that_no_gate_has_read_outlives_its_key(node, tmp_path, end):
     keys["qa"], expiry = {"pem": tester.pem}, int(time.time()) + 4
     if end == "expired":
         keys["qa"]["notAfter"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(expiry))
-    put_pipeline(node, team.document)
+    team.trust_all_keys()
     # Like cosign, add attestations to the manifest under one tag: first the failure, and later an unrelated one.
     tag = digest.replace(":", "-") + ".att"
     layers = [(DSSE, tester.attestation(digest, TEST_RESULT, {"result": "FAILED", "configuration": []}), None)]
@@ -212,13 +216,13 @@ def test_a_failure_that_no_gate_has_read_outlives_its_key(node, tmp_path, end):
         keys["qa"]["revoked"] = True
     else:
         del keys["qa"]
-    put_pipeline(node, team.document)
+    team.trust_all_keys()
     layers.append((DSSE, team.signer.attestation(digest, "https://example.org/other", {}), None))
     attacher.tag(1, repository, tag, layers)
     caisson.wait_until(lambda: "result is FAILED" in str(team.gates("held")), 20, "the gate names the failure")
 
     keys["qa" if end == "expired" else "next"] = {"pem": (tester := Signer(tmp_path, "next")).pem}
-    put_pipeline(node, team.document)
+    team.trust_all_keys()
     team.attach("held", tester.attestation(digest, TEST_RESULT, {"result": "PASSED", "url": "https://ci.example/2"}))
     caisson.wait_until(lambda: team.passes("held"), 20, "a newer result lifts the failure")
 

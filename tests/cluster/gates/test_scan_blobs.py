@@ -1,5 +1,6 @@
-"""The findings and package names of scans are blobs: gates read them, and they survive backups, losses and upgrades."""
-import json
+"""The results of scans are blobs: gates read them, and they survive backups, losses and upgrades."""
+import contextlib
+import subprocess
 
 import pytest
 
@@ -9,10 +10,9 @@ import scanning
 import versions
 from pipelines import PROMOTIONS, ask, new_name
 from restores import _restored  # noqa: F401 (a fixture)
+from scan_site import Site
 from scan_worker import Finding, ScanWorker
 from versions import _released  # noqa: F401 (a fixture)
-
-NAMES = b"base-files\t12.4\n"
 
 
 class Scanned:
@@ -37,16 +37,27 @@ class Scanned:
         caisson.expect(answer, 200)
         return answer.json()
 
-    def dry_run(self, node=1):
+    def dry_run(self, node=1, tag="1"):
         """The gate's outcome."""
         answer = self.cluster.call(node, PROMOTIONS, "POST", {
             "pipeline": self.name, "to": "prod", "dry_run": True,
-            "items": [{"repo": f"dev/{self.name}/web", "tag": "1"}]})
+            "items": [{"repo": f"dev/{self.name}/web", "tag": tag}]})
         caisson.expect(answer, 200)
         return gate_of(answer)
 
     def request(self):
         return ask(self.cluster, 1, self.name, "dev", "prod", "1", wait=0).headers["Location"]
+
+    def news(self):
+        entries = self.cluster.call(1, "/api/v1/audit/entries?action=vulnerability.found").json()["entries"]
+        return sorted(one["details"]["vulnerability"] for one in entries)
+
+    def wait_upgrading(self, n):
+        def count():
+            answer = self.cluster.call(1, "/api/v1/scans")
+            return answer.json()["scanners"][0].get("upgrading") if answer.status == 200 else None
+
+        caisson.wait_until(lambda: count() == n, 60, f"{n} results wait for the upgrade")
 
 
 def gate_of(answer):
@@ -85,7 +96,8 @@ def test_findings_are_shared_and_restored_and_made_again_when_lost(fresh_cluster
     for digest in (scanned.push("2"), scanned.digest):
         scanned.worker.new_database()
         fingerprint = scanned.worker.scan(digest, findings)
-    (blob,), (_,) = files_with(cluster, b"CVE-2026-7001"), files_with(cluster, NAMES)
+    (blob,) = files_with(cluster, b"CVE-2026-7001")
+    assert files_with(cluster, b"base-files") == [blob]
     command.run(cluster, "backup", "create", tmp_path / "place", node=1)
 
     # A gate that needs names finds out that the file is gone. Then the counts no longer pass, either.
@@ -111,29 +123,94 @@ def test_findings_are_shared_and_restored_and_made_again_when_lost(fresh_cluster
 
 @pytest.mark.long
 @pytest.mark.parametrize("released", ["level-7"], indirect=True)
-def test_results_of_level_7_are_migrated(fresh_cluster, released):
+def test_results_of_level_7_are_shown_and_matched_again(fresh_cluster, released):
     with versions.binary(released):
         cluster = fresh_cluster()
     versions.wait_announced(cluster)
     scanned = Scanned(cluster)
     scanned.guard(deny=["CVE-2026-7001"])
     scanned.worker.scan(scanned.digest, [Finding("CVE-2026-7001")])
-    before = scanned.dry_run()["detail"]
-    assert "CVE-2026-7001 libssl3 is denied" in before
-
-    scanned.worker.scan(scanned.push("2"), [Finding(f"CVE-2025-{i}", "low") for i in range(30000)])  # It is shortened.
-    assert not files_with(cluster, NAMES)
+    assert "CVE-2026-7001 libssl3 is denied" in scanned.dry_run()["detail"]
+    long = scanned.push("2")
+    scanned.worker.scan(long, [Finding(f"CVE-2025-{i}", "low") for i in range(30000)])  # It is shortened.
+    assert not files_with(cluster, b"CVE-2026-7001")
 
     versions.upgrade_all(cluster)
-    caisson.wait_until(lambda: any("moved 2 of 2 earlier scan results" in cluster.log(node) for node in (1, 2, 3)), 30,
-                       "the migration")
-    caisson.wait_until(lambda: len(files_with(cluster, b"CVE-2026-7001")) == len(files_with(cluster, NAMES)) == 3, 30,
-                       "all members have the blobs")
-    assert json.loads(files_with(cluster, b'"truncated"')[0].read_bytes())["vulnerabilities"]["low"]["fixable"] == 30000
-    assert "does not record whether the scan was complete" in scanned.dry_run()["detail"]
-    scanned.guard(deny=["CVE-2026-7001"], allowIncomplete=["old_worker"])
-    assert [scanned.dry_run(node)["detail"] for node in (1, 2, 3)] == [before] * 3
+    scanned.wait_upgrading(2)
+    assert "CVE-2026-7001" in command.run(cluster, "scan", "show", f"dev/{scanned.name}/web:1")
+    assert scanned.dry_run()["code"] == "SCAN_WAITING"
+    jobs = scanned.worker.work({scanned.digest: [Finding("CVE-2026-7001")], long: [Finding("CVE-2025-1", "low")]})
+    assert [job["read"] for job in jobs] == ["layers"] * 2  # They have no package lists.
+    assert all("CVE-2026-7001 libssl3 is denied" in scanned.dry_run(node)["detail"] for node in (1, 2, 3))
+    assert scanned.news() == []
     cluster.wait_same_state()
+
+
+@pytest.mark.long
+def test_results_of_the_last_release_are_matched_again_after_a_rolling_upgrade(fresh_cluster, released):
+    with versions.binary(released):
+        cluster = fresh_cluster()
+    versions.wait_announced(cluster)
+    scanned = Scanned(cluster)
+    worker, unused = scanned.worker, scanning.push(cluster, f"other/{scanned.name}/web:1", scanning.image())
+    known = [Finding("CVE-2026-7001", package="minimist", version=one, fixed="1.2.6") for one in ("0.0.8", "1.2.5")]
+    known.append(Finding("CVE-2026-7002", package="zlib1g", version="1:1.2.13-1", fixed=None))
+    scanned.guard(max={"high": 3})
+    worker.work({scanned.digest: known, unused: known[:1]}, wait=30)
+    promotion = cluster.call(1, f"{scanned.request()}?wait=20").json()
+    (entry,) = cluster.call(1, f"{PROMOTIONS}/{promotion['id']}/scans").json()["scans"]
+    kept = f"{PROMOTIONS}/{promotion['id']}/findings?digest={entry['reports'][0]['findings']}"
+    receipt = cluster.call(1, kept).body
+    assert b"minimist" in receipt
+
+    # A new leader stores what the old members can judge.
+    versions.run_version(cluster, 1, caisson.BINARY)
+    cluster.make_leader(1)
+    scanned.wait_upgrading(0)
+    worker.new_database()
+    known.append(Finding("CVE-2026-7003"))
+    fingerprint = worker.scan(scanned.digest, known, packageList=worker.job_for(scanned.digest)["packages"])
+    scanned.guard(deny=["CVE-2026-7003"])
+    scanning.push(cluster, f"dev/{scanned.name}/web:2", scanning.image(seed=scanned.name + "1"))
+    assert all("CVE-2026-7003 libssl3 is denied" in scanned.dry_run(node, "2")["detail"] for node in (2, 1))
+    assert worker.same({scanned.digest: fingerprint}).json() == {"renewed": 1}
+    assert scanned.news() == ["CVE-2026-7003"] * 2  # In both stages.
+    cluster.wait_same_state()
+
+    for node in (2, 3):
+        versions.run_version(cluster, node, caisson.BINARY)
+    scanned.wait_upgrading(2)
+    assert f"{worker.name} must match 2 images again" in command.run(cluster, "scan", "list")
+    # So soon after the restarts, doctor may find more, which decides its exit code.
+    doctor = subprocess.run([caisson.BINARY, "doctor"], env=command.environment(cluster), capture_output=True,
+                            text=True, timeout=120, check=False)
+    assert "must match 2 images again" in doctor.stdout
+    scanned.guard(max={"high": 9})
+    assert scanned.dry_run(tag="2")["code"] == "SCAN_WAITING"
+    assert worker.same({scanned.digest: fingerprint}).json() == {"renewed": 0}
+    jobs = worker.work({scanned.digest: [*known, Finding("CVE-2026-7004")], unused: known[:1]}, wait=30)
+    assert [(job["digest"], job["read"], job["findings"]) for job in jobs] == [
+        (digest, "packages", None) for digest in (scanned.digest, unused)]
+    scanned.wait_upgrading(0)
+    assert scanned.dry_run(tag="2")["result"] == "pass"
+    assert scanned.news() == ["CVE-2026-7003"] * 2 + ["CVE-2026-7004"] * 2
+    assert cluster.call(2, kept).body == receipt
+    cluster.wait_same_state()
+
+
+@pytest.mark.long
+@pytest.mark.skipif(bool(scanning.why_no_sandbox()), reason=str(scanning.why_no_sandbox()))
+def test_a_worker_of_the_last_release_keeps_working(cluster, released, tmp_path):
+    more = scanning.Advisory("CVE-2026-7001", "openssl", None)
+    with contextlib.closing(Site(cluster, tmp_path)) as site:
+        digest = site.push("1", scanning.image(packages={"login": "1:4.13-1"}))
+        site.command("lease", "create", f"{site.repository}:1", "--holder", "tests")
+        site.once(binary=released)
+        assert site.found(digest) == {scanning.CVE}
+        assert "1:4.13-1" in site.command("image", "list", site.repository, "--package", "login")
+        site.push_database(more)
+        assert "other findings" in site.once(binary=released)
+        assert site.found(digest) == {scanning.CVE, more.id}
 
 
 @pytest.mark.slow

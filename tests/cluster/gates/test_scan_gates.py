@@ -233,6 +233,19 @@ def test_a_gate_goes_by_the_media_types_and_not_by_the_stated_type(cluster, shop
     assert code(helm, content) == "ARTIFACT_TYPE_DENIED"
 
 
+def test_a_result_that_ages_while_people_decide_is_made_again(cluster, shop, worker):
+    shop.guard(worker.name, {"id": "one", "type": "approvals", "rules": [{"min": 1}]}, scannedWithin="3s")
+    digest = shop.push("1")
+    worker.do(worker.job_for(digest))
+    promotion = shop.request("1")
+    job = worker.job_for(digest)
+    approval = put_json(cluster, 1, f"{PROMOTIONS}/{promotion}/approvals", {"decision": "approve"}, "POST",
+                        auth=new_approver(cluster, "ann" + shop.name, f"prod/{shop.name}/**"))
+    assert approval.status == 202, approval
+    worker.do(job)
+    shop.wait_committed(promotion)
+
+
 def test_a_result_does_not_outlive_the_scanners_key(shop, worker):
     shop.guard(worker.name)
     digest = shop.push("1")

@@ -111,8 +111,8 @@ def test_a_list_is_kept_and_matched_again(worker):
 
 
 def test_a_package_is_found_before_it_has_a_vulnerability(cluster, worker):
-    def rows(code):
-        shown = run(cluster, "image", "list", web, "--package", package, code=code)
+    def rows():
+        shown = run(cluster, "image", "list", web, "--package", package)
         return sorted(line.split()[:5] for line in shown.splitlines() if line.startswith(web))
 
     package, web = f"lib{worker.name}", f"{worker.name}/web"
@@ -120,7 +120,7 @@ def test_a_package_is_found_before_it_has_a_vulnerability(cluster, worker):
     worker.scan(bad, [Finding("CVE-2026-1", package=package, version="1.0")], installed=f"{package}\t1.0\n")
     worker.scan(good, installed=f"zlib\t1\n{package}\t1.1\n")
     worker.scan(other, installed=f"{package}-dev\t1.1\n")
-    assert rows(0) == [[f"{web}:1", "CVE-2026-1", "high", package, "1.0"], [f"{web}:2", "-", "-", package, "1.1"]]
+    assert rows() == [[f"{web}:1", "CVE-2026-1", "high", package, "1.0"], [f"{web}:2", "-", "-", package, "1.1"]]
     path, found, last = f"/api/v1/findings?package={package}", [], ""
     assert [one["digest"] for one in cluster.call(1, path).json()["findings"]] == [bad]
     while last is not None:
@@ -129,9 +129,11 @@ def test_a_package_is_found_before_it_has_a_vulnerability(cluster, worker):
     assert found == sorted([bad, good])
     assert cluster.call(1, f"{path}&installed=true", auth=worker.auth).json()["findings"] == []
 
-    assert worker.put_result(other, worker.statement(other, installed="a\t1\n" * 40_000)).status == 400
-    worker.scan(other, installed="a\t1\n" * 32_000 + "\t\n")
-    assert rows(1)[2] == [f"{web}:3", "-", "-", package, "(list"]
+    worker.scan(other, installed="".join(f"lib{n}\t1\n" for n in range(40_000)) + f"{package}\t1.2\n")
+    assert rows()[2] == [f"{web}:3", "-", "-", package, "1.2"]
+    worker.scan(other, installed="a\t1\n" * 32_000 + "\t\n")  # As a worker of 0.11 cuts it.
+    coverage = cluster.call(1, f"{path}&installed=true&repository={web}").json()["coverage"]
+    assert (coverage["complete"], coverage["incomplete"]) == (2, 1) and len(rows()) == 2
 
 
 def test_scan_show_has_the_result_of_any_copy_and_leaves_nothing_out(cluster, worker):

@@ -2,6 +2,7 @@
 import concurrent.futures
 import json
 import re
+import urllib.parse
 import uuid
 
 import pytest
@@ -49,7 +50,8 @@ def test_a_search_says_what_it_did_not_cover(cluster, worker):
     worker.scan(old, incomplete=None)
     worker.scan(empty, None)
     found = findings(worker, f"cve={scanning.CVE}")
-    assert found["coverage"] == {"complete": 1, "outdated": 0, "incomplete": 3, "unreadable": 0, "not_scanned": 2}
+    assert found["coverage"] == {"complete": 1, "outdated": 0, "incomplete": 3, "unreadable": 0, "not_scanned": 2,
+                                 "unverified": 0, "too_large": 0}
     assert [one["mended_by"]["tag"] for one in found["findings"]] == ["3"]  # 2 may hide it in an archive.
     assert not any(findings(worker, "cve=CVE-1", auth=worker.auth)["coverage"].values())
     worker.scan(clean)
@@ -131,19 +133,93 @@ def test_a_failure_names_its_platform(cluster, worker):
     assert "failed for linux/arm64" in run(cluster, "scan", "show", f"{worker.name}/web:1", code=1)
 
 
-def test_a_verified_report_about_an_index_covers_its_platforms(cluster, worker, tmp_path):
-    name, signer, web = worker.name, Signer(tmp_path), f"{worker.name}/web"
-    caisson.expect(cluster.call(1, f"/api/v1/pipelines/{name}", "PUT", {
+def trust(worker, signer):
+    """Puts the worker's repositories into a pipeline with the signer's key."""
+    name = worker.name
+    caisson.expect(worker.cluster.call(1, f"/api/v1/pipelines/{name}", "PUT", {
         "pipeline": name, "keys": {"ci": {"pem": signer.pem}}, "stages": [
             {"name": "dev", "repos": f"{name}/*", "write": "open"},
             {"name": "prod", "repos": f"prod-{name}/*", "write": "promotion-only", "from": "dev",
              "gates": [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}]}]}), 200)
+
+
+def trivy_finding(name, package, version, purl, **more):
+    return {"VulnerabilityID": name, "Severity": "HIGH", "PkgName": package, "InstalledVersion": version,
+            "PkgIdentifier": {"PURL": purl}, **more}
+
+
+def hand_in(worker, source, digest, result, tmp_path):
+    """Has the image's report come from the worker, or from a signed attachment."""
+    statement = worker.statement(digest)
+    statement["predicate"]["scanner"]["result"] = {"SchemaVersion": 2, "Results": [{"Class": "os-pkgs", **result}]}
+    if source == "scanner":
+        caisson.expect(worker.put_result(digest, statement), 200)
+        return
+    signer = Signer(tmp_path)
+    worker.update(repositories=["none/*"])
+    trust(worker, signer)
+    Attacher(worker.cluster).attest(1, f"{worker.name}/web", digest, signer, RESULT, statement["predicate"])
+    caisson.wait_until(lambda: scan_of(worker, digest, "counts")["reports"], 30, "the verification")
+
+
+@pytest.mark.parametrize("source", ["attached", "scanner"])
+def test_namesakes_are_told_apart(cluster, worker, tmp_path, source):
+    web, debian = f"{worker.name}/web", "pkg:deb/debian/sqlite3@3.4?epoch=1"
+    name = f"SUSE-SU-{worker.name}:1-1"
+    hand_in(worker, source, push(worker, "1"), {
+        "Vulnerabilities": [
+            trivy_finding(name, "sqlite3", "1:3.4", debian, FixedVersion="1:3.5, 1:4.1", Title="Like CVE-2020-9"),
+            trivy_finding(name, "sqlite3", "5.0", "pkg:npm/sqlite3@5.0", PkgPath="app/\x1b[2Jpackage.json")],
+        "Packages": [{"Name": "sqlite3", "Version": "3.4", "Epoch": 1, "Identifier": {"PURL": debian}},
+                     {"Name": "sqlite3", "Version": "5.0", "Identifier": {"PURL": "pkg:pypi/sqlite3@5.0"}}]}, tmp_path)
+
+    def rows(query):
+        found = findings(worker, urllib.parse.urlencode({"installed": "true", **query}))
+        assert found["coverage"]["complete"] == 1
+        return {one["purl"]: one["vulnerability"] for one in found["findings"]}
+
+    for _ in ("from the blobs", "with the index"):
+        assert rows({"package": "sqlite3"}) == {debian: name, "pkg:npm/sqlite3@5.0": name, "pkg:pypi/sqlite3@5.0": None}
+        assert rows({"package": debian}) == {debian: name}
+        assert rows({"package": "pkg:npm/sqlite3@6"}) == rows({"cve": "CVE-2020-9"}) == {}
+    for shown in (run(cluster, "scan", "show", f"{web}:1"), run(cluster, "image", "list", web, "--cve", name)):
+        assert re.search(r"pkg:deb/debian/sqlite3 +1:3.4 +1:3.5, 1:4.1", shown) and "pkg:npm/sqlite3 " in shown
+    assert f"{web}:1" in run(cluster, "search", name.lower())
+    assert "needs a type and a name" in run(cluster, "image", "list", "--package", "pkg:npm", code=64)
+    assert [one["paths"] for one in scan_of(worker, "1")["list"]] == [[], ["app/\x1b[2Jpackage.json"]]
+    if source == "attached":
+        layer = scan_of(worker, "1", "list&advisories=true")["reports"][0]["attachment"]
+        assert cluster.call(2, f"/api/v1/repositories/{web}/images/1/attachments/{layer}").json()["advisories"] == {
+            name: {"title": "Like CVE-2020-9"}}
+
+
+def test_an_unverified_report_is_not_taken_for_none(fresh_cluster, tmp_path):
+    cluster = fresh_cluster(nodes=1)
+    worker, signer = ScanWorker(cluster), Signer(tmp_path)
+    digest, web = push(worker, "1"), f"{worker.name}/web"
+    worker.scan(digest)
+    many = [Finding(f"CVE-2026-{n}") for n in range(5000)]  # Too large for the log to carry it.
+    Attacher(cluster).attest(1, web, digest, signer, RESULT, worker.statement(digest, many)["predicate"])
+    cluster.script("stop")
+    max((path for path in (cluster.data_dir(1) / "blobs").rglob("*") if path.is_file()),
+        key=lambda path: path.stat().st_size).unlink()
+    cluster.start()
+    trust(worker, signer)
+    coverage = findings(worker, "cve=CVE-2026-1", node=1)["coverage"]
+    assert (coverage["complete"], coverage["incomplete"], coverage["unverified"]) == (0, 1, 1)
+    assert "1 has an attachment that is not verified" in run(cluster, "image", "list", "--cve", "CVE-2026-1", node=1)
+    assert "not all attachments are verified" in run(cluster, "scan", "show", f"{web}:1", code=3, node=1)
+    assert "none reported" not in run(cluster, "image", "show", f"{web}:1", node=1)
+    assert scan_of(worker, "1")["outcome"] == "incomplete"
+
+
+def test_a_verified_report_about_an_index_covers_its_platforms(cluster, worker, tmp_path):
+    name, signer, web = worker.name, Signer(tmp_path), f"{worker.name}/web"
+    trust(worker, signer)
     index = scanning.push(cluster, f"{web}:1", scanning.index(
         *(scanning.image(seed=name, architecture=one) for one in ("amd64", "arm64"))))
     Attacher(cluster).attest(1, web, index, signer, RESULT, worker.statement(index, BAD)["predicate"])
-    assert findings(worker, f"cve={scanning.CVE}")["coverage"]["not_scanned"] == 2
-    cluster.call(2, "/api/v1/promotions", "POST", {"pipeline": name, "to": "prod", "dry_run": True,
-                                                   "items": [{"repo": web, "tag": "1"}]})
+    caisson.wait_until(lambda: findings(worker, f"cve={scanning.CVE}")["findings"], 20, "the verification")
     found = findings(worker, f"cve={scanning.CVE}")
     assert (len(found["findings"]), found["coverage"]["complete"], found["coverage"]["not_scanned"]) == (1, 2, 0)
     assert findings(worker, "package=zlib&installed=true")["coverage"]["incomplete"] == 2
@@ -155,7 +231,7 @@ def test_all_findings_of_a_large_result_are_shown_and_found(cluster, worker):
     large, other, _ = (push(worker, tag) for tag in "123")
     worker.scan(large, many)
     worker.scan(other, many[1:])
-    assert run(cluster, "scan", "show", f"{worker.name}/web:1", "-q").split() == [one.id for one in many]
+    assert run(cluster, "scan", "show", f"{worker.name}/web:1", "-q").split() == sorted(one.id for one in many)
     for _ in range(2):  # First from the blobs, then with the index.
         one, = findings(worker, "cve=cve-2026-0", node=1)["findings"]
         assert (one["digest"], one["severity"], one["mended_by"]["tag"]) == (large, "low", "2")
@@ -164,16 +240,24 @@ def test_all_findings_of_a_large_result_are_shown_and_found(cluster, worker):
     listed = json.loads(run(cluster, "image", "list", f"{worker.name}/web", "--package", many[0].package, "-o", "json"))
     assert len(listed["findings"]) == 11_999
     assert listed["coverage"] == {  # Of all pages.
-        "complete": 2, "outdated": 0, "incomplete": 0, "unreadable": 0, "not_scanned": 1}
+        "complete": 2, "outdated": 0, "incomplete": 0, "unreadable": 0, "not_scanned": 1,
+        "unverified": 0, "too_large": 0}
 
 
 @pytest.mark.slow
-def test_findings_beyond_one_answer_are_counted(cluster, worker):
+def test_findings_beyond_one_answer_are_on_further_pages(cluster, worker):
     many = [Finding(f"CVE-2026-{n}", "low", "p" * 90, "1" * 40, "2" * 60) for n in range(30_000)]
-    worker.scan(push(worker, "1"), [*many, Finding(scanning.CVE, "critical")])
+    digest = push(worker, "1")
+    worker.scan(digest, [*many, Finding(scanning.CVE, "critical")])
     scan = scan_of(worker, "1")
     assert (scan["counts"]["low"], scan["list"][0]["vulnerability"]) == (len(many), scanning.CVE)
     assert 10_000 < len(scan["list"]) < len(many)
+    shown = json.loads(run(cluster, "scan", "show", f"{worker.name}/web:1", "-o", "json"))["list"]
+    assert sorted(one["vulnerability"] for one in shown[1:]) == sorted(one.id for one in many)
+    assert {(one["version"], one["fixed_in"]) for one in shown[1:]} == {("1" * 40, "2" * 60)}
+    worker.scan(digest, BAD)
+    stale = cluster.call(1, f"/api/v1/repositories/{worker.name}/web/images/1?vulnerabilities=list&last={scan['last']}")
+    assert stale.status == 400 and "may have changed" in stale.json()["errors"][0]["message"]
 
 
 def test_too_many_findings_for_one_page_are_shared_among_the_repositories(fresh_cluster):
@@ -181,12 +265,12 @@ def test_too_many_findings_for_one_page_are_shared_among_the_repositories(fresh_
     worker = ScanWorker(cluster)
     names = [f"{worker.name}/{name}" for name in "abcd"]
     digest, = {scanning.push(cluster, f"{name}:1", scanning.image(seed=worker.name)) for name in names}
-    worker.scan(digest, [Finding(f"CVE-2026-{n}", "low" if n < 2600 else "critical", worker.name) for n in range(2601)])
+    worker.scan(digest, [Finding(f"CVE-2026-{n}", "low" if n < 5000 else "critical", worker.name) for n in range(5001)])
     found = cluster.call(1, f"/api/v1/findings?package={worker.name}").json()
-    assert (len(found["findings"]), found["coverage"]["incomplete"]) == (10_000, 1)
+    assert 10_000 < len(found["findings"]) < 20_000 and found["coverage"]["incomplete"] == 1
     assert [one["repository"] for one in found["findings"] if one["severity"] == "critical"] == names
     alone = cluster.call(1, f"/api/v1/findings?package={worker.name}&repository={names[0]}").json()
-    assert (len(alone["findings"]), alone["coverage"]["incomplete"]) == (2601, 0)
+    assert (len(alone["findings"]), alone["coverage"]["incomplete"]) == (5001, 0)
 
 
 def test_platforms_are_counted_together(cluster, worker):
@@ -196,6 +280,10 @@ def test_platforms_are_counted_together(cluster, worker):
         worker.scan(image.digest, [Finding(one, version=f"3.0.{i}") for one in (scanning.CVE, f"CVE-2026-{i}")])
     tag, = cluster.call(2, f"/api/v1/repositories/{worker.name}/web/tags?vulnerabilities=counts").json()["tags"]
     assert tag["vulnerabilities"]["counts"]["high"] == scan_of(worker, "1", "counts")["counts"]["high"] == 3
+    worker.scan(images[1].digest, [Finding(scanning.CVE, "critical", version="3.0.0", fixed="3.1")])
+    worst, _ = scan_of(worker, "1")["list"]
+    assert (worst["severity"], worst["fixed_in"], worst["platforms"]) == (
+        "critical", f"{BAD[0].fixed}, 3.1", ["linux/amd64", "linux/arm64"])
 
 
 def test_findings_that_cannot_be_read_are_not_taken_for_none(fresh_cluster):
@@ -216,14 +304,7 @@ def test_findings_that_cannot_be_read_are_not_taken_for_none(fresh_cluster):
 
 @pytest.mark.long
 @pytest.mark.parametrize("released", ["level-7"], indirect=True)
-def test_results_of_level_7_are_searched_before_and_after_they_move(fresh_cluster, released):
-    def check():
-        assert len(findings(worker, f"cve={scanning.CVE}")["findings"]) == 1
-        assert findings(worker, "cve=CVE-2025-1")["coverage"] == {
-            "complete": 0, "outdated": 0, "incomplete": 1, "unreadable": 1, "not_scanned": 0}
-        assert len(findings(worker, "package=base-files&installed=true")["findings"]) == 2
-        assert run(cluster, "scan", "show", f"{worker.name}/web:1", "-q").startswith(scanning.CVE)
-
+def test_results_of_level_7_are_searched_until_they_are_matched_again(fresh_cluster, released):
     with versions.binary(released):
         cluster = fresh_cluster()
     versions.wait_announced(cluster)
@@ -232,9 +313,12 @@ def test_results_of_level_7_are_searched_before_and_after_they_move(fresh_cluste
     worker.scan(push(worker, "1"), BAD)
     worker.scan(push(worker, "2"), [Finding(f"CVE-2025-{n}", "low") for n in range(30_000)])  # Only counted.
     versions.upgrade_all(cluster)
-    check()
-    caisson.wait_until(lambda: any("moved 2 of 2" in cluster.log(node) for node in (1, 2, 3)), 30, "the migration")
-    check()
+    assert len(findings(worker, f"cve={scanning.CVE}")["findings"]) == 1
+    assert findings(worker, "cve=CVE-2025-1")["coverage"] == {
+        "complete": 0, "outdated": 0, "incomplete": 2, "unreadable": 0, "not_scanned": 0,
+        "unverified": 0, "too_large": 1}
+    assert run(cluster, "scan", "show", f"{worker.name}/web:1", "-q").startswith(scanning.CVE)
+    assert "too large to read in full" in run(cluster, "image", "list", "--cve", "CVE-2025-1")
 
 
 @pytest.mark.parametrize("query, expected", [

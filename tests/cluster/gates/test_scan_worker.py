@@ -149,6 +149,15 @@ def test_a_scanner_that_misbehaves_fails_only_its_image(site, how, cause):
     assert cause in site.scans(hostile)["failures"][0]["cause"]
 
 
+@pytest.mark.long
+def test_a_result_that_is_too_large_is_a_failed_scan(site):
+    digest = site.push("1", scanning.image(packages={"wide": "1" + "a" * 30_000}))
+    site.push_database(*(scanning.Advisory(f"CVE-2026-{n}", "wide", None) for n in range(900)))
+    site.once(1)
+    assert site.found(digest) is None
+    assert re.match(r"the result is too large: .* more than \d+ MiB", site.scans(digest)["failures"][0]["cause"])
+
+
 @pytest.mark.parametrize("keys, code, words", [
     ({"colour": "blue"}, 64, 'unknown field "colour"'),
     ({"private_key": "abc"}, 64, "private_key must be 64 hex digits"),

@@ -77,7 +77,7 @@ def test_an_image_that_was_rolled_back_is_not_in_the_stage(cluster):
     assert "was rolled back in stage us" in command.run(cluster, "promote", f"eu/{name}/web:3.0.0", code=3)
     assert "specify the image in stage eu" in command.run(cluster, "promote", f"us/{name}/web:2.0.0", "--to", "all",
                                                           code=64)
-    release(cluster, name, "3.0.0", "us")
+    command.run(cluster, "rollback", f"us/{name}/web", "--to-revision", "3", "--wait", "20s")
     await_tag(cluster, f"all/{name}/web", "3.0.0")
 
 
@@ -101,7 +101,7 @@ def test_a_chart_waits_for_images_that_are_rolled_back_or_quarantined(cluster):
         release(cluster, name, version, "test")
     command.run(cluster, "rollback", f"test/{name}/web", "--yes", "--wait", "20s")
     assert "was rolled back in stage test" in promote_chart("2.0.0")
-    release(cluster, name, "2.0.0", "test")
+    command.run(cluster, "rollback", f"test/{name}/web", "--to-revision", "2", "--wait", "20s")
     await_tag(cluster, f"test/{name}/chart", "2.0.0")
 
     hold = json.loads(command.run(cluster, "image", "quarantine", f"test/{name}/web:1.0.0", "--reason", "bad",
@@ -146,9 +146,8 @@ def test_a_rollback_does_not_wait_for_the_sources(cluster):
     for version in ("1.0.0", "2.0.0"):
         release(cluster, name, version, "eu", "us")
         command.run(cluster, "promote", f"eu/{name}/web:{version}", "--tag", "stable", "--wait", "20s")
-    # The second rollback of us undoes the first, so 1.0.0 is no longer accepted as being there.
-    for stage in ("us", "us", "all"):
-        command.run(cluster, "rollback", f"{stage}/{name}/web", "--yes", "--wait", "20s")
+    command.run(cluster, "image", "withdraw", f"us/{name}/web:1.0.0", "--wait", "20s")
+    assert "2.0.0 -> 1.0.0" in command.run(cluster, "rollback", f"all/{name}/web", "--yes", "--wait", "20s")
 
 
 def test_from_remains_a_string_in_answers(cluster, tmp_path):

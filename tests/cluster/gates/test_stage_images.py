@@ -167,7 +167,7 @@ def test_evidence_is_verified_again_after_a_key_is_removed_and_after_a_failover(
     name, old, new = new_name(), Signer(tmp_path, "old"), Signer(tmp_path, "new")
 
     def trust(**signers):
-        put_pipeline(cluster, two_stages(name, [{"id": "signed", "type": "signature"}])
+        put_pipeline(cluster, two_stages(name, [{"id": "signed", "type": "signature", "keys": list(signers)}])
                      | {"keys": {key: {"pem": one.pem} for key, one in signers.items()}})
 
     trust(old=old, new=new)
@@ -180,7 +180,7 @@ def test_evidence_is_verified_again_after_a_key_is_removed_and_after_a_failover(
             signatures[service] = Attacher(cluster).sign(1, repository, subject, [signer])
         promote(cluster, name, service)
     # The first image's signature cannot be read. That must not pass, and must not hold up the other images.
-    command.run(cluster, "image", "quarantine", signatures["api"], "--block-pull", "--reason", "a test")
+    command.run(cluster, "image", "quarantine", signatures["api"], "--reason", "a test")
     trust(new=new)
     wait_verdicts(cluster, name, api="unknown", multi="pass", web="fail")
     images = states(cluster, name)
@@ -246,6 +246,24 @@ def test_results_count_if_the_scanner_covers_only_the_source(cluster, on_missing
         worker.new_database()
         worker.next()
         assert states(cluster, name)["web"]["unknown"] == "outdated"
+
+
+def test_failing_lists_what_a_warning_gate_would_refuse(cluster):
+    name = new_name()
+    with ScanWorker(cluster, f"*/{name}/*") as worker:
+        put_pipeline(cluster, two_stages(name, [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0},
+                                                 "mode": "warn"}]) | {"keys": {"registry": {"scanner": worker.name}}})
+        for service, findings in ("web", [CRITICAL]), ("db", [HIGH]):
+            image = scanning.image(seed=name + service)
+            worker.scan(scanning.push(cluster, f"dev/{name}/{service}:1", image), findings)
+            promote(cluster, name, service)
+        failing = command.run(cluster, "image", "list", "--stage", "test", "--pipeline", name, "--failing")
+        row, = (line.split() for line in failing.splitlines() if line.startswith("test/"))
+        assert row[:3] == [f"test/{name}/web:1", "scan", "warn"] and CRITICAL.id in row
+        assert "0 failing, 1 with warnings, 0 unknown" in failing
+        caisson.wait_until(lambda: gauges_of(cluster, cluster.leader(), name, "test").get("warned_images") == 1, 70,
+                           "the gauges")
+        assert gauges_of(cluster, cluster.leader(), name, "test")["failing_images"] == 0
 
 
 def test_only_the_leader_reports_the_gauges(cluster, prod):

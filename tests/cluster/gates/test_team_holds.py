@@ -85,7 +85,7 @@ def test_a_star_or_a_deny_rule_leaves_a_gap(cluster, teams):
 def test_a_quarantine_leaves_other_teams_alone(cluster, teams):
     ours, theirs = teams
     assert promote(cluster, ours).status == 200
-    said = run(cluster, "image", "quarantine", f"dev/{ours.name}/web:1.0", "--block-pull", "--reason", "marker",
+    said = run(cluster, "image", "quarantine", f"dev/{ours.name}/web:1.0", "--reason", "marker",
                auth=ours.lead)
     assert f"in dev/{ours.name}/**" in said and f"in prod/{ours.name}/**" in said
     assert (pull(cluster, ours), pull(cluster, ours, "prod"), pull(cluster, theirs)) == (403, 403, 200)

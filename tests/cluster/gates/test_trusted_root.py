@@ -11,7 +11,7 @@ import conda_tool
 PIPELINE = """kind: pipeline
 name: {0}
 roots: {{sigstore: {{trusted_root_file: trusted_root.json}}}}
-identities: {{ci: {{root: sigstore, subject: "https://git.example/**"}}}}
+identities: {{ci: {{root: sigstore, issuer: "https://git.example", subject: "https://git.example/**"}}}}
 stages:
 - {{name: dev, repositories: "{0}/dev/*", write: open}}
 """

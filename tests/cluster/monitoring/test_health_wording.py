@@ -88,12 +88,6 @@ def test_doctor_drops_the_notes_of_steps_that_are_done_or_hidden(run, env, monke
     assert before - notes() == steps
 
 
-def test_doctor_advises_forward_only(run, env, monkeypatch):
-    monkeypatch.setitem(ANSWERS, "/api/v1/pipelines",
-                        {"pipelines": [{"name": "shop", "document": {"stages": [{}, {"from": "dev"}]}}]})
-    assert "forward_only" in run("doctor", env=env).stdout
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("leader, members, code", [
     (None, [], 5), ("1", [{"id": "1", "name": "node-1", "reachable": True}], 1)])

@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import signal
+import subprocess
 import threading
 import time
 
@@ -297,6 +298,14 @@ OLD_SETTINGS = """
 {kind: retention, name: models, repositories: "ml/**", keep: {versions: 2}}
 ---
 {kind: retention, name: releases, repositories: "**", tags: "v*", keep: all}
+---
+{kind: pipeline, name: site, stages: [{name: dev, repositories: site/dev/*, write: open},
+ {name: test, repositories: site/test/*, write: promotion-only, from: dev, gates: [{id: soak, type: soak, min: 1h}]},
+ {name: prod, repositories: site/prod/*, write: promotion-only, from: test,
+  gates: [{id: size, type: size, max_image: 1GB}]}]}
+---
+{kind: pipeline, name: stated, forward_only: false, stages: [{name: dev, repositories: stated/dev/*, write: open},
+ {name: prod, repositories: stated/prod/*, write: promotion-only, from: dev, tags: {version: semver}}]}
 """
 CHANGED = {
     "cluster/deletion": {"undo", "expiry_labels"},
@@ -307,6 +316,9 @@ CHANGED = {
     "retention/releases": {"wins_over"},
     "untagged/dev/**": {"undo"}, "remote/hub": {"anonymous_pulls"}, "robot/prometheus": {"full_metrics"},
     "issuer/sso": {"recheck", "lapse"}, "directory/corp": {"lapse"},
+    "pipeline/stated": {"prod.names_below"},
+    "pipeline/site": {"prod.rollback.gates", "forward_only", "test.full_versions", "prod.full_versions",
+                      "test.names_below", "prod.names_below"},
 }
 
 
@@ -377,3 +389,137 @@ def test_new_defaults_delete_nothing_and_are_in_the_audit_trail(fresh_cluster, r
     assert b"\ncaisson_metrics_complete 1\n" in cluster.call(1, "/metrics", auth=prometheus).body
     cluster.wait_same_state()
     pushes.check_content()
+
+
+# --- the releases of 0.11 -----------------------------------------------------------------------------------------
+
+OLD_PIPELINES = """
+{kind: pipeline, name: shop, stages: [{name: dev, repositories: dev/*, write: open},
+ {name: prod, repositories: prod/*, write: promotion-only, from: dev},
+ {name: world, repositories: world/*, write: promotion-only, from: prod,
+  gates: [{id: people, type: approvals, rules: [{users: [ann, ben], min: 2}]}]}]}
+"""
+
+
+class OldShop:
+    """A cluster of the previous release, which that release's command fills until upgrade()."""
+
+    def __init__(self, fresh_cluster, released):
+        with versions.binary(released):
+            self.cluster = fresh_cluster()
+        versions.wait_announced(self.cluster)
+        self.program, self.digests = released, {}
+        for user in ("ann", "ben"):
+            change(self.cluster, "PUT", f"/api/v1/users/{user}", {"password": f"password of {user}"})
+            self.run("access", "grant", user, "pull,approve:**", "--yes")
+        (self.cluster.dir / "shop.yaml").write_text(OLD_PIPELINES)
+        self.run("apply", "-f", self.cluster.dir / "shop.yaml", "--yes")
+
+    def run(self, *words, code=0, user=None):
+        done = subprocess.run([self.program, *words], capture_output=True, text=True, timeout=60, check=False,
+                              env=command.environment(self.cluster, user and (user, f"password of {user}"), 1))
+        assert code is None or done.returncode == code, (words, done)
+        return done.stdout + done.stderr
+
+    def release(self, service, version, *channels, code=0):
+        self.digests[service, version] = self.cluster.push_image(1, f"dev/{service}", version, service + version)
+        return self.run("promote", f"dev/{service}:{version}", *(f"--tag={tag}" for tag in (version, *channels)),
+                        "--wait=20s", code=code)
+
+    def listed(self, service):
+        return self.cluster.call(1, f"/v2/prod/{service}/tags/list").json()["tags"]
+
+    def serves(self, service, tag, stage="prod"):
+        """Returns the version that the tag's image was built as."""
+        got = self.cluster.call(1, f"/v2/{stage}/{service}/manifests/{tag}", headers={"Accept": caisson.MANIFEST})
+        return next(version for (_, version), digest in self.digests.items() if digest == caisson.digest_of(got.body))
+
+    def upgrade(self):
+        """Checks that it moves no tag, and changes no list."""
+        def tags():
+            return {(service, tag): self.serves(service, tag)
+                    for service in {service for service, _ in self.digests} for tag in self.listed(service)}
+
+        before = tags()
+        for node in (1, 2, 3):
+            versions.run_version(self.cluster, node, caisson.BINARY)
+        self.program = caisson.BINARY
+        versions.wait_migrated(self.cluster)
+        assert tags() == before
+
+    def findings(self):
+        """Returns the doctor's findings about withdrawals, by their first word."""
+        found = json.loads(self.run("doctor", "-o", "json", code=None))["findings"]
+        return {one["what"].split()[0]: one for one in found if one["about"] == "withdrawals"}
+
+
+@pytest.mark.long
+def test_releases_rollbacks_and_approvals_outlast_the_upgrade(fresh_cluster, released):
+    shop = OldShop(fresh_cluster, released)
+    for version in ("1.0.0", "1.1.0", "1.2.0"):
+        shop.release("web", version, "stable")
+    shop.run("rollback", "prod/web:1.2.0", "--yes", "--wait=20s")
+    shop.release("web", "1.3.0", "stable")
+    shop.run("promote", "prod/web:1.1.0", "--tag=1.1.0", "--tag=stable", code=3)
+    waiting, = shop.cluster.call(1, "/api/v1/promotions?state=open").json()["promotions"]
+    shop.run("approve", waiting["id"], "--yes", user="ann", code=None)
+    path = f"/api/v1/promotions/{waiting['id']}"
+    approvals = shop.cluster.call(1, path).json()["approvals"]
+    assert len(approvals) == 1
+    shop.upgrade()
+
+    assert shop.cluster.call(1, path).json()["approvals"] == approvals
+    shop.run("approve", waiting["id"], "--yes", user="ben")
+    assert shop.cluster.call(1, f"{path}?wait=20").json()["state"] == "committed"
+    assert shop.serves("web", "stable", "world") == "1.1.0"
+    shop.run("rollback", "prod/web:1.3.0", "--yes", "--wait=20s")
+    assert shop.serves("web", "stable") == "1.1.0"
+    for tags in ((), ("--tag=stable",)):
+        assert "1.2.0 was rolled back" in shop.run("promote", "dev/web:1.2.0", *tags, "--wait=20s", code=4)
+    shop.run("rollback", "prod/web:1.1.0", "--yes", "--wait=20s")
+    assert shop.serves("web", "stable") == "1.0.0"
+    assert shop.listed("web") == ["1.0.0", "1.2.0", "stable"]
+    shop.cluster.wait_same_state()
+
+
+@pytest.mark.long
+def test_the_doctor_names_earlier_withdrawals_and_its_commands_end_them(fresh_cluster, released):
+    shop = OldShop(fresh_cluster, released)
+    for service in ("bad", "fixed", "rebuilt", "typo", "served", "alone", "healthy"):
+        shop.release(service, "1.0.0", "stable")
+    for service in ("bad", "fixed", "rebuilt"):
+        shop.release(service, "1.1.0", "stable")
+        shop.run("rollback", f"prod/{service}:1.1.0", "--yes", "--wait=20s")
+    shop.release("fixed", "1.2.0", "stable")
+    shop.release("rebuilt", "1.1.0-r1", "stable")
+    shop.release("typo", "15.0.0")
+    shop.run("image", "withdraw", "prod/typo:15.0.0", "--yes", "--wait=20s")
+    shop.release("typo", "1.5.0", "stable")
+    for service, channel in (("served", "canary"), ("alone", "stable-2")):
+        shop.release(service, "2.0.0", "stable", channel)
+    shop.release("alone", "2.0.1", "stable-2")
+    for service in ("served", "alone"):
+        shop.run("rollback", "prod", f"--repository=prod/{service}", "--yes", "--wait=20s",
+                 f"--to-revision={5 if service == 'served' else 6}")
+    assert shop.serves("served", "canary") == "2.0.0"
+    shop.upgrade()
+
+    found = shop.findings()
+    assert {name: one["level"] for name, one in found.items()} == {
+        "prod/bad:1.1.0": "soon", "prod/typo:15.0.0": "soon", "prod/served:2.0.0": "soon", "prod/alone:2.0.1": "soon",
+        "prod/alone:2.0.0": "soon", "prod/fixed:1.1.0": "good", "prod/rebuilt:1.1.0": "good"}
+    assert found["prod/served:2.0.0"]["what"].endswith("still serve it: canary")
+    for name, one in found.items():
+        assert one["fix"].endswith(f"run: caisson image withdraw {name}")
+        shop.run("image", "withdraw", name, "--yes", "--wait=20s", code=2 if name == "prod/alone:2.0.1" else 0)
+    assert shop.serves("served", "canary") == "1.0.0" and shop.serves("bad", "1.1.0") == "1.1.0"
+    assert {service: (shop.serves(service, "stable"), *shop.listed(service)) for service, _ in shop.digests} == {
+        "bad": ("1.0.0", "1.0.0", "stable"), "fixed": ("1.2.0", "1.0.0", "1.2.0", "stable"),
+        "rebuilt": ("1.1.0-r1", "1.0.0", "1.1.0-r1", "stable"), "typo": ("1.5.0", "1.0.0", "1.5.0", "stable"),
+        "served": ("1.0.0", "1.0.0", "canary", "stable"), "alone": ("1.0.0", "1.0.0", "stable"),
+        "healthy": ("1.0.0", "1.0.0", "stable")}
+    # A channel without an earlier release needs a decision.
+    left, = shop.findings().values()
+    assert left["what"].endswith("still serve it: stable-2") and "--tag stable-2" in left["fix"]
+    shop.run(*left["fix"].partition("run: caisson ")[2].split(), "--yes", "--wait=20s")
+    assert not shop.findings()

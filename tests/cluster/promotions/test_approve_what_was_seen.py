@@ -146,19 +146,20 @@ def test_approvers_and_events_are_told_what_is_withdrawn(node, ann):
                 for key in ("images", "withdrawn", "deleted_tags")]
 
     whole, = committed("--repositories", api)
-    assert names(whole) == [[], [(api, "2.0.0"), (web, "15.0.0")], [(web, "15.0.0")]]
+    assert names(whole) == [[(api, "1.0.0"), (web, "1.0.0")], [(api, "2.0.0"), (web, "15.0.0")], [(web, "15.0.0")]]
     assert committed("--repositories", f"dev/{name}/*") == []
     reader = new_user(node, "reader" + name, ["pull"], api)
     part, = committed(auth=reader)
-    assert names(part) == [[], [(api, "2.0.0")], []] and web not in json.dumps(part)
+    assert names(part) == [[(api, "1.0.0")], [(api, "2.0.0")], []] and web not in json.dumps(part)
     assert committed("--repositories", web, auth=reader) == []
     assert f"{name}/web 15.0.0" in cli(node, "event", "list", "--events", "*.committed", "--repositories", api)
     assert all(words in shown for words in ("withdraw", web, "15.0.0", api, "2.0.0")), shown
 
 
-@pytest.mark.parametrize("changes, warns", [({}, True), ({"min": 1}, True), ({"min": 2}, False)])
-def test_lint_warns_if_the_author_can_vote_alone(run, tmp_path, changes, warns):
+@pytest.mark.parametrize("changes, refused", [({"users": ["ann"]}, True), ({"users": ["ann"], "min": 1}, False),
+                                              ({"users": ["ann", "ben"]}, False)])
+def test_lint_refuses_a_vote_that_a_cluster_refuses(run, tmp_path, changes, refused):
     file = tmp_path / "shop.json"
-    file.write_text(json.dumps({**as_file(two_stages("shop")), "changes": {"users": ["ann", "ben"], **changes}}))
+    file.write_text(json.dumps({**as_file(two_stages("shop")), "changes": changes}))
     done = run("config", "lint", "-f", file)
-    assert done.returncode == 0 and ("author's own vote" in done.stdout + done.stderr) == warns, done
+    assert (done.returncode, "changes can never pass" in done.stderr) == (64 * refused, refused), done

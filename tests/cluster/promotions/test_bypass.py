@@ -280,12 +280,11 @@ def test_an_approval_is_for_the_plan_that_was_looked_at(waiting):
 def test_approvals_do_not_outlive_their_plan(waiting, cluster):
     assert waiting.approve(1, waiting.ann, plan_hash=waiting.promotion["plan_hash"]).status == 202
     # A new signature changes the plan that ann approved.
-    config, layer, manifest = cluster.image(waiting.name)
-    late = manifest_with(config, layer, artifactType="application/x.signature",
-                         layers=[{"mediaType": "application/x.signature", "size": len(layer),
-                                  "digest": caisson.digest_of(layer)}],
-                         subject={"mediaType": caisson.MANIFEST, "size": len(manifest),
-                                  "digest": caisson.digest_of(manifest)})
+    _, layer, manifest = cluster.image(waiting.name)
+    signature = {"mediaType": "application/x.signature", "size": len(layer), "digest": caisson.digest_of(layer)}
+    late = json.dumps({"schemaVersion": 2, "mediaType": caisson.MANIFEST, "config": signature, "layers": [signature],
+                       "subject": {"mediaType": caisson.MANIFEST, "size": len(manifest),
+                                   "digest": caisson.digest_of(manifest)}}).encode()
     answer = cluster.put_manifest(3, f"dev/{waiting.name}/web", caisson.digest_of(late), late)
     assert answer.status == 201, answer
 

@@ -188,12 +188,12 @@ def test_a_stage_shows_its_current_releases(company):
 
 def test_a_channel_on_a_withdrawn_release_stays_in_sight(fresh_cluster):
     company = Company(fresh_cluster(nodes=1))
-    for version, tags in (("1.0", []), ("1.1", []), ("1.2", ["--tag", "canary"])):
+    for version, tags in (("1.0", []), ("1.1", []), ("0.9", ["--tag", "canary"])):
         company.build("data", version)
         company.piped("promote", f"dev/data/etl:{version}", "--tag", version, *tags, "--wait", "1m")
     company.piped("rollback", "test/data/etl", "--to-revision", "1", "--wait", "1m")
     lines = company.at_terminal("stage", "show", "test")
-    assert [line.split()[1:4] for line in lines[1:3]] == [["1.2", "canary", "withdrawn"], ["1.0", "-", "current"]]
+    assert [line.split()[1:4] for line in lines[1:3]] == [["0.9", "canary", "withdrawn"], ["1.0", "-", "current"]]
     assert "to see 1 replaced or withdrawn release too" in lines[-1]
 
 
@@ -239,6 +239,7 @@ def test_a_release_of_15_services_shows_its_two_changes(company, words):
 @pytest.mark.parametrize("returning, staying", [("invoices", "web"), ("web", "invoices")])
 def test_a_release_that_returns_is_a_change_although_no_tag_moves(fresh_cluster, returning, staying):
     company = Company(fresh_cluster(nodes=1))
+    put_pipeline(company.cluster, {**stages("billing", [REVIEW]), "forwardOnly": False})
     company.build("billing", "1.0.0")
     both = [f"dev/billing/{name}:1.0.0" for name in SERVICES["billing"]]
     company.piped("promote", *both, "--wait", "1m")

@@ -112,7 +112,7 @@ def test_a_dry_run_of_apply_names_the_vote(cluster, tmp_path):
 
 def test_the_file_in_the_help_creates_a_pipeline_once(cluster, tmp_path):
     shown = command.run(cluster, "pipeline", "create", "--help")
-    text = textwrap.dedent(shown[shown.index("    kind:"):shown.index("Example:")]).replace("shop", "from-help")
+    text = textwrap.dedent(shown[shown.index("    kind:"):shown.index("Examples:")]).replace("shop", "from-help")
     file = tmp_path / "pipeline.yaml"
     file.write_text(text)
     command.run(cluster, "pipeline", "update", "-f", file, code=1)

@@ -77,9 +77,9 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     assert shop.at_terminal("promotion", "show", asked)[0].split() == ["Promotion:", asked]
     lines = shop.at_terminal("audit", "list", "--object", asked)
     assert max(map(len, lines)) <= 80, lines
-    assert f"requested that web stable enter {shop.prod}" in lines[1], lines
+    assert f"requested that web 1.0 enter {shop.prod}" in lines[1], lines
     row = shop("promotion", "list", "--pipeline", shop.name).stdout.splitlines()[1]
-    assert re.match(rf"{asked} +{shop.prod}/web:stable +\w+ +.* e2e, 4eyes", row), row
+    assert re.match(rf"{asked} +{shop.prod}/web:1.0 +\w+ +.* e2e, 4eyes", row), row
 
     with Terminal("promote", image, "--tag", "other", "--wait", "5m", env=shop.env, columns=40) as terminal:
         terminal.expect("waiting for")
@@ -192,7 +192,7 @@ def test_a_release_file_takes_one_value_for_a_list(new_shop, tmp_path):
     shop, path = new_shop(), tmp_path / "release.yaml"
     shop.push("web", "1.0")
     item = f"{{repo: {shop.dev}/web, tag: '1.0', tags: v1, channels: stable}}"
-    for images, tags in ((f"{shop.dev}/web:1.0", ["1.0"]), (f"[{item}]", ["stable", "v1"])):
+    for images, tags in ((f"{shop.dev}/web:1.0", ["1.0"]), (f"[{item}]", ["1.0", "stable", "v1"])):
         path.write_text(f"images: {images}")
         assert sorted(tag["name"] for tag in shop.json("promote", "-f", path, "--dry-run")["items"][0]["tags"]) == tags
     path.write_text(f"pipeline: SHOP\nimages: [{item}]")
@@ -312,7 +312,7 @@ def test_holds_end_by_the_names_that_made_them(new_shop):
     shop(*promote)
 
     for name in (image, digest[7:19]):
-        shop("image", "quarantine", name, "--block-pull", "--reason", "CVE-2026-1111")
+        shop("image", "quarantine", name, "--reason", "CVE-2026-1111")
         shop(*promote, code=2)
         shop("image", "unquarantine", name)
     shop(*promote)

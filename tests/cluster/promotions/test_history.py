@@ -69,7 +69,9 @@ def test_history_and_lock_files(cluster, run):
     assert lock("--format", "helm", "--registry", "reg.example:5000") == (
         f'images:\n  "web":\n    repository: "{image}"\n    tag: "stable"\n'
         f'    digest: "{digests[1]}"\n')
-    assert lock("--format", "helm", "--tag", "nothing") == "images: {}\n"
+    missing = run("stage", "lockfile", "test", "--pipeline", name, "--format", "helm", "--tag", "nothing", *login,
+                  env=env)
+    assert (missing.returncode, missing.stdout) == (1, "") and f"test/{name}/web has no tag nothing" in missing.stderr
     assert run("stage", "history", "test", "--pipeline", name, *login, env=env).returncode == 0
     assert cluster.call(2, f"{API}/environments/test/lock?pipeline={name}&n=0").json()["images"] == []
     for query in ("&format=xml", "&registry=a%20b", "&at=never", "&n=many"):
@@ -101,17 +103,15 @@ def stage_of(answer):
         server.shutdown()
 
 
-def test_a_lock_file_by_tag_takes_no_list_of_all_tags(run):
-    """The whole content of a stage may exceed the limit of the command line."""
+def test_a_lock_file_of_an_older_node_must_be_complete(run):
+    """A node of version 0.11 omits a repository that lacks the tag."""
     def answer(query):
         names = ["web"] if query.get("tag") == "stable" else ["api", "web"]
         return {"images": [{"repository": f"prod/{name}"} for name in names]}
 
     with stage_of(answer) as url:
         done = run("stage", "lockfile", "prod", "--pipeline", "shop", "--tag", "stable", "--server", url)
-    assert done.returncode == 0, done
-    assert [one["repository"] for one in json.loads(done.stdout)["images"]] == ["prod/web"]
-    assert "prod/api has no tag stable" in done.stderr and "prod/web" not in done.stderr, done.stderr
+    assert (done.returncode, done.stdout) == (1, "") and "older version" in done.stderr, done
 
 
 @pytest.mark.parametrize("chosen", [("--tag", "stable"), ()])
@@ -125,7 +125,7 @@ def test_a_lock_file_is_of_the_revision_that_was_checked(run, form, chosen):
         names = ["api", "web"] if index == 7 or "tag" not in query else ["web"]
         if query["format"] == "env":
             return "".join(f"{name} at {index}\n" for name in names)
-        return {"raft_index": index, "images": [{"repository": f"prod/{name}"} for name in names]}
+        return {"raft_index": index, "is_complete": True, "images": [{"repository": f"prod/{name}"} for name in names]}
 
     with stage_of(answer) as url:
         done = run("stage", "lockfile", "prod", "--pipeline", "shop", *chosen, "--strict", "--format", form,
@@ -135,12 +135,6 @@ def test_a_lock_file_is_of_the_revision_that_was_checked(run, form, chosen):
         assert json.loads(done.stdout)["raft_index"] == 7, done
     else:
         assert done.stdout == "api at 7\nweb at 7\n", done
-
-
-def test_a_node_that_ignores_leading_fails_the_command(run):
-    with stage_of(lambda query: {"images": [{"repository": "prod/web", "digest": "sha256:200"}]}) as url:
-        done = run("stage", "lockfile", "prod", "--pipeline", "shop", "--leading", "--format", "env", "--server", url)
-    assert (done.returncode, done.stdout) == (1, "") and "ignores --leading" in done.stderr, done
 
 
 def test_a_digest_tells_where_it_was(cluster):

@@ -18,7 +18,7 @@ REVIEW = {"id": "review", "type": "approvals", "rules": [{"min": 1}]}
 def node(binary):
     assert binary
     with contextlib.closing(caisson.Cluster(nodes=1)) as cluster:
-        caisson.wait_until(lambda: cluster.status(1)["level"] >= 10, 60, "feature level 10")
+        caisson.wait_until(lambda: cluster.status(1)["level"] >= 12, 60, "feature level 12")
         yield cluster
 
 
@@ -49,7 +49,7 @@ class Story:
 
 
 def test_the_requester_and_the_events_are_told(node, run):
-    story = Story(node)
+    story = Story(node, forwardOnly=False)
     promote = "promote", f"{story.dev}:1.1"
     assert story.warning in story(*promote, "--dry-run")
     assert story.warning in run(*promote, "--dry-run", "-q", env=command.environment(node, node=1)).stderr
@@ -64,7 +64,7 @@ def test_the_requester_and_the_events_are_told(node, run):
 def test_who_may_not_see_the_target_learns_only_the_kind_of_warning(node, run, forward_only, override):
     story = Story(node, forwardOnly=forward_only)
     if override:
-        pipeline = {**two_stages(story.name), "forwardOnly": True}
+        pipeline = two_stages(story.name)
         pipeline["stages"][1]["override"] = {"users": ["ann", "ben"], "min": 2}
         put_pipeline(node, pipeline)
     login = "dev" + story.name, "a long enough password"
@@ -83,7 +83,7 @@ def test_who_may_not_see_the_target_learns_only_the_kind_of_warning(node, run, f
 
 
 def test_the_approver_is_told_and_asked(node):
-    story, ann = Story(node, [REVIEW]), new_approver(node, "ann", "**")
+    story, ann = Story(node, [REVIEW], forwardOnly=False), new_approver(node, "ann", "**")
     promotion = story.request()
     assert story.warning in story("why", promotion, code=3)
     assert story.warning in story("promotion", "show", promotion)
@@ -113,7 +113,7 @@ def test_the_board_remembers_a_withdrawal_that_left_no_tag(node):
 
 
 def test_the_board_quotes_a_rejection_and_still_proposes_the_release(node):
-    story = Story(node, [REVIEW], forwardOnly=True)
+    story = Story(node, [REVIEW])
     story.push("1.2")
     story("promote", f"{story.dev}:1.2", code=3)
     story("reject", f"{story.dev}:1.2", "--reason", "not today", auth=new_approver(node, "ben", "**"))
@@ -135,20 +135,3 @@ def test_the_web_ui_tells_it_as_text(node, open_browser):
     page.go(f"#/promotion/{promotion}", ".note", story.warning)
     assert not page.texts("main a[href*='a.example']")
     page.go(f"#/pipeline/{story.name}", "pre", "forward_only: false")
-
-
-@pytest.mark.parametrize("setting", ["", "forward_only: true\n", "forward_only: false\n"])
-def test_lint_and_doctor_note_a_pipeline_that_has_not_decided(node, run, tmp_path, setting):
-    name, file, env = "p" + new_name(), tmp_path / "p.yaml", command.environment(node, node=1)
-    file.write_text(f"kind: pipeline\nname: {name}\n{setting}stages:\n"
-                    f"- {{name: a, repositories: {name}/a, write: open}}\n"
-                    f"- {{name: b, repositories: {name}/b, write: promotion-only, from: a}}\n")
-    linted = run("config", "lint", "-f", file)
-    assert linted.returncode == 0 and (f"note: pipeline {name}" in linted.stdout) == (setting == "")
-    assert "forward_only" not in str(json.loads(run("config", "lint", "-f", file, "-o", "json").stdout)["warnings"])
-    before = run("doctor", env=env).returncode
-    assert "forward_only" not in run("apply", "-f", file, env=env).stderr
-    assert setting in run("pipeline", "show", name, "-o", "yaml", env=env).stdout
-    done = run("doctor", "-o", "json", env=env)
-    notes = [one["what"] for one in json.loads(done.stdout)["findings"] if one.get("is_note")]
-    assert done.returncode == before and (name in str(notes)) == (setting == "")

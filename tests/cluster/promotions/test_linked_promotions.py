@@ -79,8 +79,8 @@ def test_one_approval_releases_both_regions(cluster):
         assert eu["plan_hash"] in shown and us["plan_hash"] in shown and shown.count("is committed") == 2
         done = json.loads(waiting.result())
     assert done["state"] == "committed"
-    assert [list(one["moved"]) for one in done["promotions"]] == [[f"{shop.name}/{to}/web:stable"]
-                                                                  for to in ("eu", "us")]
+    assert [list(one["moved"]) for one in done["promotions"]] == [
+        [f"{shop.name}/{to}/web:1.0", f"{shop.name}/{to}/web:stable"] for to in ("eu", "us")]
 
 
 def test_a_decision_applies_only_where_it_should(cluster):
@@ -169,4 +169,4 @@ def test_the_web_ui_requests_and_approves_both_regions(cluster, open_browser):
     page.go(f"#/promotion/{eu}", "h2", "What changes in us")
     page.press("button", "Approve for eu, us")
     page.until(".linked", "Done")
-    assert shop.states() == ["awaiting_approval", "awaiting_approval", "committed", "committed"]
+    assert shop.states() == ["superseded", "superseded", "committed", "committed"]

@@ -11,7 +11,7 @@ import pytest
 
 import caisson
 from api import put_json
-from pipelines import PROMOTIONS, new_pipeline
+from pipelines import PROMOTIONS, new_name, new_pipeline, put_pipeline, stages
 
 pytestmark = pytest.mark.long
 COUNT = int(os.environ.get("CAISSON_PROMOTIONS", "60"))
@@ -115,7 +115,7 @@ def test_each_request_is_one_promotion_however_often_it_is_sent(fresh_cluster):
 
 
 def test_of_two_that_race_for_a_channel_one_wins_each_time(cluster):
-    name = new_pipeline(cluster)
+    name = put_pipeline(cluster, {**stages(new_name(), []), "forwardOnly": False})
     digests = {tag: cluster.push_image(1, f"dev/{name}/web", tag, name + tag) for tag in "abc"}
     target, held = f"test/{name}/web:stable", None
     for number in range(ROUNDS):

@@ -281,7 +281,7 @@ def roll_back_web_in_one_region(shop):
     shop.await_state(waiting, "committed")
     shop.assert_stable("prod-eu", "web:1.1.0", "api:1.0.0")
     shop.assert_stable("prod-us", "web:1.2.0")
-    assert "undoes a rollback" in shop.run("wendy", *rollback, "--dry-run", code=3)
+    assert "would undo the rollback" in shop.run("wendy", *rollback, "--dry-run", code=2)
     assert "cannot be included" in shop.run("rita", "promote", "--all-from", "test", "--to", "prod-eu", code=2)
 
 

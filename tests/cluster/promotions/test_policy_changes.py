@@ -2,6 +2,7 @@
 import json
 import re
 
+import caisson
 import command
 from api import put_json
 from pipelines import Guarded, as_file, new_approver, new_pipeline
@@ -65,11 +66,13 @@ def test_a_change_waits_for_two_people(cluster, run, tmp_path):
 
 def attach(cluster, repository, seed, image):
     """Attaches a signature to the image of this seed, with an image's config as cosign does."""
-    config, layer, manifest = cluster.image(f"signature of {seed}")
+    config, _, manifest = cluster.image(f"signature of {seed}")
+    layer = json.dumps({"critical": {"image": {"docker-manifest-digest": image}}}).encode()
     for blob in (config, layer):
         cluster.push_blob(1, repository, blob)
     signature = json.loads(manifest)
-    signature["layers"][0]["mediaType"] = "application/vnd.dev.cosign.simplesigning.v1+json"
+    signature["layers"] = [{"mediaType": "application/vnd.dev.cosign.simplesigning.v1+json",
+                            "digest": caisson.digest_of(layer), "size": len(layer)}]
     signature["subject"] = {"mediaType": signature["mediaType"], "digest": image, "size": len(cluster.image(seed)[2])}
     tag = image.replace(":", "-") + ".sig"
     assert cluster.put_manifest(1, repository, tag, json.dumps(signature).encode()).status == 201

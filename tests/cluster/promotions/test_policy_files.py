@@ -32,7 +32,7 @@ def test_lint_says_what_is_wrong_without_a_server(run, tmp_path):
     assert run("config", "lint").returncode == run("config", "lint", "-f", path, "-f", path).returncode == 64
 
 
-def test_lint_points_out_approvals_that_count_twice(run, tmp_path):
+def test_lint_refuses_rules_that_list_too_few_people(run, tmp_path):
     def lint(*gates):
         path = tmp_path / "shop.json"
         path.write_text(json.dumps({"kind": "pipeline", "name": "shop", "stages": [
@@ -40,16 +40,15 @@ def test_lint_points_out_approvals_that_count_twice(run, tmp_path):
             {"name": "prod", "repositories": "prod/*", "write": "promotion-only", "from": "dev",
              "gates": [{"id": f"g{i}", "type": "approvals", **gate} for i, gate in enumerate(gates)]}]}))
         done = run("config", "lint", "-f", path)
-        assert done.returncode == 0, done
-        return done.stdout
+        assert done.returncode == (64 if "can never pass" in done.stderr else 0), done
+        return done.stdout + done.stderr
 
-    ops, security, legal = {"users": ["ann", "ben"]}, {"users": ["ann", "cem"]}, {"users": ["dan"]}
-    for other in security, {"min": 1}, {"users": ["group:security"]}:
-        assert "gate g0: one person can satisfy several" in lint({"rules": [ops, other]})
-    assert "gates g0 and g1: one person can satisfy both" in lint({"rules": [ops]}, {"rules": [security]})
-    assert "0 warnings" in lint({"rules": [ops, legal]})
-    for distinct in True, False:
-        assert "0 warnings" in lint({"rules": [ops, security], "distinct": distinct})
+    ops, ann = {"users": ["ann", "ben"]}, {"users": ["ann"]}
+    for other in ops, {"min": 1}, {"users": ["group:security"]}:
+        assert "0 warnings" in lint({"rules": [ann, other]})
+    assert "gate g0 can never pass" in lint({"rules": [ann, ann]})
+    assert "gate g0 can never pass" in lint({"rules": [ann]}, {"rules": [ann]})
+    assert "0 warnings" in lint({"rules": [ann, ann], "distinct": False})
 
 
 def test_a_policy_is_tried_on_what_is_open_and_a_set_is_promoted(cluster, run, tmp_path):
@@ -66,7 +65,7 @@ def test_a_policy_is_tried_on_what_is_open_and_a_set_is_promoted(cluster, run, t
     assert done.returncode == 0, done
     promotion = json.loads(done.stdout)
     assert promotion["state"] == "committed" and promotion["reason"] == "CHG-7", promotion
-    assert sorted(promotion["moved"]) == [f"test/{name}/api:stable", f"test/{name}/web:1.0"]
+    assert sorted(promotion["moved"]) == [f"test/{name}/{tag}" for tag in ("api:1.0", "api:stable", "web:1.0")]
     both = run("promote", f"dev/{name}/web:1.0", "-f", release, "--to", "test", *login, env=env)
     assert both.returncode == 64, both
     release.write_text("images: []\n")

@@ -78,7 +78,7 @@ class Team:
     def leader(self):
         """Returns the leader of prod, after checking that the lockfile and the diff agree on it."""
         row, = self.data("stage diff test prod --pipeline PIPELINE --repository web")["services"]
-        assert self.pinned("--leading") == [self.image_of(row["before"]["digest"])]
+        assert self.pinned() == [self.image_of(row["before"]["digest"])]
         return self.image_of(row["before"]["digest"])
 
     def states(self, stage="prod"):
@@ -119,10 +119,9 @@ def a_rolled_back_release_stays_out_of_prod(team):
 def a_channel_that_moved_in_a_second_step_is_rolled_back(team):
     team.to_prod("1.0.0+stable", "1.1.0+canary")
     team.promote("test", "stable", image="1.1.0")
-    said = team.run("rollback prod/web --wait 20s")
-    assert "web:canary stays on a withdrawn release" in said and "web:1.1.0 --delete-tags" in said
+    assert "web canary: 1.1.0 -> 1.0.0" in team.run("rollback prod/web --wait 20s")
     assert team.leader() == "1.0.0" and team.states() == {"1.0.0": "current", "1.1.0": "withdrawn"}
-    assert "although it is withdrawn" in team.run("stage lockfile prod --pipeline PIPELINE --tag canary")
+    assert team.pinned("--tag canary") == team.pinned("--tag stable") == ["1.0.0"]
     assert "warning" not in team.run("image withdraw prod/web:1.1.0 --delete-tags --wait 20s")
 
 
@@ -140,13 +139,13 @@ def a_platform_is_withdrawn_with_its_index(team):
 
 
 def a_backport_stands_beside_the_leader(team):
-    assert "2.0.0 remains the leading release" in team.to_prod("2.0.0+stable", "1.9.1")
+    assert "2.0.0 remains the head" in team.to_prod("2.0.0+stable", "1.9.1")
     assert team.states() == {"2.0.0": "current", "1.9.1": "current"}
-    assert team.leader() == "2.0.0" and team.pinned() == ["1.9.1"]
-    assert "--leading" in team.attempt("stage lockfile prod --pipeline PIPELINE").stderr
+    assert team.leader() == "2.0.0" and team.pinned("--tag 1.9.1") == ["1.9.1"]
 
 
 def a_channel_outranks_a_version(team):
+    pipelines.put_pipeline(team.cluster, {**pipelines.stages(team.name, []), "forwardOnly": False})
     team.to_prod("1.0.0+stable", "1.1.0+stable", "1.0.0+stable")
     assert team.leader() == "1.0.0" and team.pinned() == ["1.0.0"]
     assert team.states() == {"1.0.0": "current", "1.1.0": "replaced"}
@@ -170,9 +169,10 @@ def retention_keeps_an_undeclared_channel(team):
     team.to_prod("1.8.0", "1.9.0+stable", *(f"2.0.0-rc.{n}+next" for n in range(1, 23)))
     team.run("retention create PIPELINE --repositories prod/* --stage prod --keep-newest 10 --yes")
     listed = f"/v2/prod/{team.name}/web/tags/list"  # A pull would keep the tag.
-    wait_until(lambda: "1.8.0" not in team.cluster.call(2, listed).json()["tags"], 30, "the removal of 1.8.0")
+    wait_until(lambda: "2.0.0-rc.1" not in team.cluster.call(2, listed).json()["tags"], 30, "the removal of rc.1")
     team.run("retention delete PIPELINE --yes")
-    assert team.leader() == "2.0.0-rc.22" and team.under("prod/web:stable") == team.under("prod/web:1.9.0") == "1.9.0"
+    assert team.leader() == team.under("prod/web:stable") == team.under("prod/web:1.9.0") == "1.9.0"
+    assert team.under("prod/web:1.8.0") and team.under("prod/web:2.0.0-rc.2"), "a rollback of either channel needs them"
 
 
 def a_retag_is_promoted(team):
@@ -183,11 +183,13 @@ def a_retag_is_promoted(team):
 
 
 def an_old_scheme_is_withdrawn(team):
-    assert "24.11.0 remains the leading release" in team.to_prod("24.10.0", "24.11.0", "1.0.0")
+    assert "24.11.0 remains the head" in team.to_prod("24.10.0", "24.11.0", "1.0.0")
     team.run("image withdraw prod/web:24.11.0 --wait 20s")
-    assert team.states() == {"24.10.0": "replaced", "24.11.0": "withdrawn", "1.0.0": "current"}
+    assert team.leader() == "24.10.0"
+    team.run("image withdraw prod/web:24.10.0 --wait 20s")
+    assert team.states() == {"24.10.0": "withdrawn", "24.11.0": "withdrawn", "1.0.0": "current"}
     assert "withdrawn already" in team.run("image withdraw prod/web:24.11.0")
-    assert "caisson rollback" in team.run("image withdraw prod/web:1.0.0", code=2)
+    assert "no release before 1.0.0" in team.run("image withdraw prod/web:1.0.0", code=2)
 
 
 def a_deleted_version_stays_taken(team):
@@ -197,17 +199,18 @@ def a_deleted_version_stays_taken(team):
     team.run("rollback prod/web --delete-tags --wait 20s")
     assert team.cluster.call(3, f"/v2/prod/{team.name}/web/tags/list").json()["tags"] == ["1.0.0"]
     team.to_test("1.1.1")
-    assert "choose another version" in team.promote("test", "1.1.0", image="1.1.1", code=2)
+    assert "a new, higher version" in team.promote("test", "1.1.0", image="1.1.1", code=4)
+    assert team.under("prod/web:1.1.0") is None
 
 
 def a_service_is_retired(team):
     team.to_prod("1.0.0+stable", "1.1.0+stable")
     assert "--delete-tags" in team.run("image withdraw prod/web", code=64)
     team.run("image withdraw prod/web --delete-tags --wait 20s")
-    assert team.pinned() == [] and team.data("image list --stage prod --pipeline PIPELINE")["totals"]["images"] == 0
+    assert team.data("image list --stage prod --pipeline PIPELINE")["totals"]["images"] == 0
     team.run(f"stage report prod --pipeline PIPELINE --since 1d --file {team.cluster.dir}/{team.name}.json")
     assert "withdrawn" in team.attempt("promote --all-from test --pipeline PIPELINE --wait 20s").stdout
-    assert team.pinned() == []
+    assert "has no image" in team.run("stage lockfile prod --pipeline PIPELINE", code=1)
 
 
 def one_build_is_one_automatic_release(team):

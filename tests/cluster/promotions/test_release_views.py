@@ -16,11 +16,11 @@ def said(done):
 class Story:
     """A stage with the service web. An image is named by its tags, joined with `+`, and the first one decides it."""
 
-    def __init__(self, cluster, run, gates=()):
+    def __init__(self, cluster, run, gates=(), **more):
         self.cluster, self.run, self.name, self.names = cluster, run, new_name(), {}
         self.dev, self.prod, self.web = "dev" + self.name, "prod" + self.name, f"prod{self.name}/web"
         self.env = environment(cluster, node=1)
-        put_pipeline(cluster, {"pipeline": self.name, "stages": [
+        put_pipeline(cluster, {"pipeline": self.name, **more, "stages": [
             {"name": self.dev, "repos": f"{self.dev}/*", "write": "open"},
             {"name": self.prod, "repos": f"{self.prod}/*", "write": "promotion-only", "from": self.dev,
              "gates": list(gates)}]})
@@ -85,44 +85,52 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.slow)
 
 
-@pytest.mark.parametrize("steps, pinned, leader, n_current, checked", [
-    ("2.0.0+stable 1.9.1", ["1.9.1", "NOT_LEADING"], "2.0.0", 2, "2.0.0 1.9.1"),
-    slow("9fc0a1b 0a1b2c3 rollback", ["9fc0a1b"], "9fc0a1b", 1, "9fc0a1b"),
-    slow("1.0.0+stable 1.1.0+stable 1.0.0+stable", ["1.0.0"], "1.0.0", 1, "1.0.0 1.1.0"),
-    slow("1.0.0+stable 1.1.0+stable rollback", ["1.0.0"], "1.0.0", 1, "1.0.0"),
-    slow("1.8.0+1.8+1 1.9.1+1.9+1 2.0.0+2.0+2", ["2.0.0"], "2.0.0", 2, "2.0.0 1.9.1"),
-    slow("1.8.0 1.9.0+stable 2.0.0-rc.1+next 2.0.0-rc.2+next", ["2.0.0-rc.2"], "2.0.0-rc.2", 2, "1.9.0 2.0.0-rc.2"),
-    slow("1.2.3 1.2.3-slim", ["1.2.3-slim", "NOT_LEADING"], "1.2.3", 2, "1.2.3 1.2.3-slim"),
-    slow("15.0.0+edge 1.5.0 -15.0.0", ["1.5.0"], "1.5.0", 1, "1.5.0 15.0.0"),
-    slow("15.0.0 1.5.0 -15.0.0", ["1.5.0"], "1.5.0", 1, "1.5.0")])
-def test_the_views_agree(story, steps, pinned, leader, n_current, checked):
+@pytest.mark.parametrize("steps, leader, n_current, checked", [
+    ("2.0.0+stable 1.9.1", "2.0.0", 2, "2.0.0 1.9.1"),
+    slow("9fc0a1b 0a1b2c3 rollback", "9fc0a1b", 1, "9fc0a1b"),
+    slow("1.0.0+stable 1.1.0+stable rollback", "1.0.0", 1, "1.0.0"),
+    slow("1.8.0+1.8+1 1.9.1+1.9+1 2.0.0+2.0+2", "2.0.0", 2, "2.0.0 1.9.1"),
+    slow("1.8.0 1.9.0+stable 2.0.0-rc.1+next 2.0.0-rc.2+next", "1.9.0", 2, "1.9.0 2.0.0-rc.2"),
+    slow("1.2.3 1.2.3-slim", "1.2.3", 2, "1.2.3 1.2.3-slim"),
+    slow("15.0.0+edge 1.5.0 -15.0.0", "1.5.0", 1, "1.5.0"),
+    slow("15.0.0 1.5.0 -15.0.0", "1.5.0", 1, "1.5.0")])
+def test_the_views_agree(story, steps, leader, n_current, checked):
     story.tell(steps)
+    check_views(story, leader, n_current, checked)
+
+
+@pytest.mark.slow
+def test_the_views_agree_when_a_channel_may_go_back(cluster, run):
+    story = Story(cluster, run, forwardOnly=False)
+    story.tell("1.0.0+stable 1.1.0+stable 1.0.0+stable")
+    check_views(story, "1.0.0", 1, "1.0.0 1.1.0")
+
+
+def check_views(story, leader, n_current, checked):
     cell = story.cell()
     assert (story.names[cell.get("current", cell["newest"])["digest"]], cell["current_releases"]) == (leader, n_current)
-    assert story.pinned() == pinned
-    assert story.pinned("--leading") == [leader]
+    assert story.pinned() == story.pinned("--leading") == [leader]
     assert story.checked() == set(checked.split())
 
 
 @pytest.mark.slow
 def test_an_earlier_lockfile_has_the_releases_of_its_revision(story):
     story.tell("2.0.0+stable 1.9.1 2.1.0")
-    assert story.pinned("--revision", "2") == ["1.9.1", "NOT_LEADING"]
-    assert story.pinned("--revision", "2", "--leading") == story.pinned("--tag", "stable") == ["2.0.0"]
-    assert "not both" in story("stage", "lockfile", story.prod, "--leading", "--tag", "stable", code=64).stderr
-    for query in ("leading=true&tag=stable", "leading=1"):
-        path = f"/api/v1/environments/{story.prod}/lock?pipeline={story.name}&{query}"
-        assert story.cluster.call(1, path).status == 400
+    assert story.pinned() == ["2.1.0"]
+    assert story.pinned("--revision", "2") == story.pinned("--tag", "stable") == ["2.0.0"]
+    assert story.pinned("--leading", "--tag", "stable") == ["2.0.0"]
 
 
 @pytest.mark.slow
-def test_a_service_stays_pinned_until_its_tags_are_deleted(story):
+def test_a_service_without_a_head_fails_the_lockfile_until_it_is_retired(story):
     story.push("api", "1.0.0")
     story("promote", f"{story.dev}/api:1.0.0", "--wait", "1m")
     story.tell("1.0.0")
-    story("rollback", story.web, "--wait", "1m")
-    lock = story.json("stage", "lockfile", story.prod)
-    assert [one["name"] for one in lock["images"]] == ["api", "web"]
+    story("rollback", story.web, code=1)
+    story("rollback", story.web, "--to-revision", "1", "--wait", "1m")
+    assert story.cluster.call(1, f"/api/v1/environments/{story.prod}/lock?pipeline={story.name}").status == 409
+    lock = story.get(f"environments/{story.prod}/lock?partial=true&")
+    assert [one["name"] for one in lock["images"]] == ["api"]
     assert [(one["repository"], one["code"]) for one in lock["warnings"]] == [(story.web, "WITHDRAWN")]
     story("image", "withdraw", story.web, "--delete-tags", "--wait", "1m")
     assert [one["name"] for one in story.json("stage", "lockfile", story.prod)["images"]] == ["api"]
@@ -144,9 +152,9 @@ def test_a_plan_says_what_it_replaces_before_and_after_its_commit(story):
             ("1.4.0+stable", "1.4.0 becomes the only current release"),
             ("1.4.1+stable", "1.4.1 replaces 1.4.0"),
             ("15.0.0", "15.0.0 becomes a current release; 1.4.1 stays current because a channel tag points to it"),
-            ("1.5.0+stable", "1.5.0 replaces 1.4.1; 15.0.0 remains the leading release"),
-            ("9fc0a1b", "9fc0a1b becomes a current release; 15.0.0 and 1.5.0 are also current"),
-            ("0a1b2c3", "0a1b2c3 replaces 9fc0a1b; 15.0.0 and 1.5.0 are also current")):
+            ("1.5.0+stable", "1.5.0 replaces 1.4.1; 15.0.0 remains the head"),
+            ("9fc0a1b", "9fc0a1b becomes a current release; 15.0.0 remains the head; 1.5.0 is also current"),
+            ("0a1b2c3", "0a1b2c3 replaces 9fc0a1b; 15.0.0 remains the head; 1.5.0 is also current")):
         for option in (("--dry-run",), ("--wait", "1m")):
             assert f"{story.web}: {sentence}\n" in story.promote(tags, *option)
     again = story.promote("0a1b2c3", "--dry-run")
@@ -172,7 +180,7 @@ def test_each_state_has_its_reason_and_revision(story):
     story.tell("1.0.0 1.1.0+stable 2.0.0 1.9.0 15.0.0-alpine -15.0.0-alpine 2.1.0 rollback")
     assert story.states() == {
         "1.0.0": ("replaced by 1.1.0", 2), "1.1.0": ("current because of the tag stable", 2),
-        "2.0.0": ("current and leading", 8), "1.9.0": ("current beside 2.0.0", 4),
+        "2.0.0": ("current, and the head", 8), "1.9.0": ("current beside 2.0.0", 4),
         "15.0.0-alpine": ("withdrawn on request", 6), "2.1.0": ("withdrawn by a rollback", 8)}
     assert story.states("--revision", "7")["2.0.0"] == ("replaced by 2.1.0", 7)
     shown = story("image", "show", f"{story.web}:1.0.0").stdout
@@ -201,4 +209,4 @@ def test_an_approver_sees_what_leaves(cluster, run):
                   said(story("approve", coming["id"], user=ann))):
         assert f"withdraws {story.web} 15.0.0 (sha256:" in shown, shown
         assert f"deletes the tag {story.web}:15.0.0\n" in shown, shown
-    assert f"{story.web}: 1.5.0 leads afterwards\n" in asked
+    assert f"{story.web}: 1.5.0 becomes the only current release; 1.5.0 was never the head" in asked

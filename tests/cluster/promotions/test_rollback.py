@@ -50,15 +50,15 @@ def test_prod_goes_back_to_a_revision_and_history_keeps_all_of_it(cluster, run):
                "--wait", "20s", env=admin_env(cluster, 3))
     assert back.returncode == 0 and "rollback" in back.stdout, (back.stdout, back.stderr)
     for node in (1, 2, 3):
-        assert environment(cluster, node, name, "prod") == {
-            image: one, f"prod/{name}/web:extra": extra}
+        # The channel extra has nothing earlier, so it follows the main channel.
+        assert environment(cluster, node, name, "prod") == {image: one, f"prod/{name}/web:extra": one}
     assert environment(cluster, 1, name, "prod", "&revision=2") == {image: two}
     again = run("rollback", "prod", "--pipeline", name, "--to-revision", 1, env=admin_env(cluster, 1))
     assert again.returncode == 0 and "nothing to roll back" in again.stdout, again.stdout
-    assert f"1 tag is newer than revision 1 and remains unchanged: prod/{name}/web:extra" in again.stdout, again.stdout
+    assert "remains unchanged" not in back.stdout, back.stdout
 
     shown = run("stage", "diff", "test", "prod", "--pipeline", name, env=admin_env(cluster, 2))
-    assert two[:19] in shown.stdout and one[:19] in shown.stdout and "extra" not in shown.stdout
+    assert two[:19] in shown.stdout and one[:19] in shown.stdout and extra[:19] in shown.stdout
     same = run("stage", "diff", "dev", "test", "--pipeline", name, env=admin_env(cluster, 2))
     assert "same tags" in same.stdout, same.stdout
 
@@ -94,7 +94,7 @@ def test_a_rollback_of_one_image_with_more_tags_than_an_item_holds(cluster, run)
         before = environment(cluster, 1, name, "test")
         release(cluster, name, "api", seed, ["stable"])
         for group in "ab":
-            release(cluster, name, "web", seed, [f"{group}{n}" for n in range(16)])
+            release(cluster, name, "web", seed, [group + letter for letter in "ghijklmnopqrstuv"])
     bad = environment(cluster, 1, name, "test")
     back = ("rollback", "test", "--pipeline", name, "--to-revision", 3, "--wait", "20s")
     for wrong in (f"dev/{name}/web", f"test/{name}/wep"):

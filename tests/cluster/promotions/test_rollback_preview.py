@@ -80,7 +80,8 @@ def test_a_rollback_names_versions_and_warns_before_it_undoes_a_rollback(node):
     seen = command.run(node, "event", "list", "-o", "json", auth=("dev", "dev-password"), node=1)
     assert '"version":null' in seen and '"version":"3' not in seen  # They are tags of the target.
 
-    again = prod.run("rollback", "prod/web", "--dry-run").stderr
+    assert "--to-revision 3" in prod.run("rollback", "prod/web", "--dry-run", code=2).stderr
+    again = prod.run("rollback", "prod/web", "--to-revision", "3", "--dry-run").stderr
     assert "stable: 3.7.0 -> 3.8.0" in again and "this undoes a rollback" in again and "reason: broken" in again
     assert "undoes" not in prod.run("rollback", "prod/web", "--to-revision", "1", "--dry-run").stderr
     prod.release("web", "3.9.0")  # The image is still the one that was rolled back.
@@ -106,8 +107,8 @@ def test_approvers_are_warned_that_a_rollback_undoes_a_rollback(node):
     Registry(node, "gated").release("web", "1.0.0", "1.1.0")
     gated = Registry(node, "gated", gates=[{"id": "ok", "type": "approvals", "rules": [{"min": 1}]}])
     approver = new_approver(node, "ann", "gated/**")
-    for is_undoing in (False, True):
-        asked = gated.run("rollback", "gated/web", "--reason", "broken", "-q", code=3).stdout.strip()
+    for is_undoing, options in (False, ()), (True, ("--to-revision", "2")):
+        asked = gated.run("rollback", "gated/web", *options, "--reason", "broken", "-q", code=3).stdout.strip()
         for words in (("promotion", "show"), ("approve",)):
             shown = command.run(node, *words, asked, auth=approver, node=1)
             assert ("undoes a rollback, and restores the image that it replaced: revision 3" in shown) == is_undoing
@@ -156,9 +157,8 @@ def test_the_web_ui_rolls_back_only_the_chosen_image(node, open_browser):
     caisson.wait_until(lambda: live.stable() == {"api": "1.1.0", "web": "1.0.0"}, 10, "the rollback of web")
 
     page.go("#/stage/live/live", "tbody tr", "Roll back")
-    page.press("a[href$='repository=live%2Fweb']", "Roll back")
-    page.press("a.button", "Undo the rollback and restore 1.1.0")
-    page.until("h1", "Roll back live/web to revision 4")
+    page.press("a.ask[href$='/4']", "Roll back to this")
+    page.until("h1", "Roll back live to revision 4")
     page.until("form p", "This undoes a rollback of live/web")
     assert page.texts("label.tick") == ["live/web stable: 1.0.0 → 1.1.0"]
 

@@ -25,7 +25,7 @@ class Web:
                   {"name": self.name, "repos": f"{self.name}/*", "write": "promotion-only",
                    "from": f"{self.name}-dev", **settings}]
         self.api(f"/pipelines/{self.name}", "PUT",
-                 {"pipeline": self.name, "forwardOnly": self.is_forward_only, "stages": stages})
+                 {"pipeline": self.name, "stages": stages, **({} if self.is_forward_only else {"forwardOnly": False})})
 
     def api(self, path, method="GET", body=None, status=200):
         answer = self.cluster.call(1, "/api/v1" + path, method, body, auth=True)
@@ -93,15 +93,14 @@ HISTORIES = [
     # Other releases have entered since, or with it.
     ("1.5.0+stable 1.3.0+lts 1.5.1+stable 1.3.1+lts <1.5.1", "1.5.0 1.3.1 -1.5.1 stable=1.5.0 lts=1.3.1"),
     ("1.4.0+stable 1.5.0+stable 1.6.0+canary <1.5.0", "1.4.0 1.6.0 -1.5.0 stable=1.4.0 canary=1.6.0"),
-    ("1.4.0&1.4.0-alpine 1.5.0&1.5.0-alpine <1.5.0", "1.4.0 1.5.0-alpine -1.5.0"),
+    ("1.4.0&1.4.0-alpine 1.5.0&1.5.0-alpine <1.5.0", "1.4.0 1.4.0-alpine -1.5.0 -1.5.0-alpine"),
     ("1.4.0+stable 2.0.0 1.4.1+stable 2.0.0/stable <2.0.0", "1.4.1 -2.0.0 stable=1.4.1"),
     ("1.5.0+stable 1.4.1 <1.4.1", "1.5.0 -1.4.1 stable=1.5.0"),
-    # The release is gone, or only gave a healthy image a new name.
-    ("1.4.0+stable 1.5.0+stable 1.6.0+stable <1.5.0", "1.6.0 stable=1.6.0"),
+    # The release was replaced, or only gave a healthy image a new name.
+    ("1.4.0+stable 1.5.0+stable 1.6.0+stable <1.5.0", "1.6.0 -1.5.0 stable=1.6.0"),
     ("1.4.0+stable 1.5.0+stable <1.5.0 1.5.1+stable", "1.5.1 -1.5.0 stable=1.5.1"),
     ("1.3.0+stable 1.4.0+stable 1.4.0/1.5.0+stable <1.5.0", "1.4.0 stable=1.4.0"),
     ("aaaaaa1 bbbbbb2 bbbbbb2/cccccc3 <cccccc3", "bbbbbb2"),
-    ("1.4.0+stable 1.5.0+stable <1.5.0 1.5.0/1.5.1+stable", "1.5.0 stable=1.5.0"),
 ]
 
 
@@ -116,16 +115,25 @@ def test_a_named_release_is_undone_alone_and_once(new_web, number):
     assert web.read()["revision"] == revision
 
 
+def test_a_repeated_rollback_leaves_the_image_under_its_new_name_and_fails(new_web):
+    web = new_web("renamed")
+    web.play("1.4.0+stable 1.5.0+stable <1.5.0 1.5.0/1.5.1+stable")
+    assert "still serves the image of 1.5.0, as the release 1.5.1" in web.back(":1.5.0", code=2)
+    assert (web.state(), web.read()["revision"]) == ({"1.5.0", "stable=1.5.0"}, 4)
+
+
 def test_what_a_job_meets_that_rolls_back_on_failure(new_web, node):
     web = new_web("job")
+    assert "has the service" in web.back(":1.4.0", code=1)  # Its name may be mistyped.
+    node.push_image(1, "job-dev/web", "1.4.0", "never promoted")
     assert "does not have" in web.back(":1.4.0")
     web("rollback", "nowhere/web:1.4.0", code=1)
     web.back(":", code=64)
     web.back(":1.4.0", code=1, auth=new_approver(node, "stranger", "other/**"))
     web.play("1.4.0+stable")
-    assert "image withdraw" in web.back(":1.4.0", code=1)
+    assert "image withdraw" in web.back(":1.4.0", code=2)
     web.play("1.5.0+stable")
-    assert "forward_only" in web.back(":stable", code=2)
+    assert "can name several images" in web.back(":stable", code=2)
     web.back("@" + web.images["1.5.0"][7:19])
     assert json.JSONDecoder().raw_decode(web.back(":1.5.0", "-o", "json"))[0]["choice"]["outcome"] == "withdrawn"
     for _ in range(2):
@@ -224,8 +232,11 @@ def test_an_image_names_its_waiting_rollback(node, new_web, named):
     backport = web.promote("1.4.1", 202)["id"]
     rollback = web("rollback", f"{web.repository}:1.5.0", "-q", code=3).split()[0]
     web.promote("1.7.0+stable", 202)
+    planned = web.api(f"/promotions/{rollback}")["updated"]
     web("approve", backport, auth=approver)
     assert web.api(f"/promotions/{backport}?wait=20")["state"] == "committed"
+    caisson.wait_until(lambda: web.api(f"/promotions/{rollback}")["updated"] != planned, 10,
+                       "the rollback has a new plan, in which the backport is the head")
     assert rollback in web("promotion", "show", image)
     web("approve", image, auth=approver)
     assert web.api(f"/promotions/{rollback}?wait=20")["state"] == "committed"
@@ -268,12 +279,11 @@ def test_the_advice_of_a_refusal_works(new_web):
     web = new_web("advice")
     web.play("1.3.0+stable 1.4.0+stable 1.5.0+stable <1.5.0")
     web.back("", *re.search(r"--to-revision \d+", web.back("", code=2))[0].split())
-    assert web.state() == {"1.5.0", "-1.4.0", "stable=1.5.0"}
+    assert web.state() == {"1.5.0", "stable=1.5.0"}
     web.back(":1.5.0", "--reason", "it fails after all")
-    refusal = web("image", "withdraw", "advice/web:1.4.0", code=2)
-    web(*re.search(r"caisson (rollback [^;]+);", refusal)[1].split(), "--wait", "20s")
+    web("image", "withdraw", "advice/web:1.4.0")
     assert web.state() == {"1.3.0", "-1.4.0", "-1.5.0", "stable=1.3.0"}
-    web(*re.search(r"run caisson (image withdraw .*)", web.back(":1.3.0", code=1))[1].split())
+    web(*re.search(r"run caisson (image withdraw .*)", web.back(":1.3.0", code=2))[1].split())
     assert not web.tags()
 
 

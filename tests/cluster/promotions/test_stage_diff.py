@@ -67,7 +67,7 @@ class Team:
         self.push("api", "2.0.0", [OLD])
         self.push("same", "1.0.0")
         self.promote_all("--tag", "stable", "--wait", "20s")
-        self.new = self.push("web", "1.1.0", [KEPT, NEW, NEW._replace(package="zlib")],
+        self.new = self.push("web", "1.1.0", [KEPT, NEW, NEW._replace(package="zlib", version="3", severity="low")],
                              installed="ssl\t2\nsame\t1\nzlib\t3\n")
         self.push("api", "2.1.0")
         self.push("cart", "0.1.0", [KEPT])
@@ -271,7 +271,7 @@ def test_rows_of_a_hotfix_a_rollback_and_a_withdrawal(cluster, team):
     team.push("web", "1.4.3")
     assert done("rollback", f"test/{team.name}/web") == [("1.6.0", "1.5.0", "downgrade", ["this withdraws 1.6.0"])]
     assert done("promote", f"dev/{team.name}/web:1.4.3") == [
-        (None, "1.4.3", "new", ["it replaces no release, and 1.5.0 still leads"])]
+        (None, "1.4.3", "new", ["it replaces no release, and 1.5.0 remains the head"])]
     team.release("web", "0.9.0")
     assert withdraw("0.9.0") == [("0.9.0", None, "only_in_target", ["this withdraws 0.9.0"])]
     assert withdraw("1.5.0") == [("1.5.0", "1.4.3", "downgrade", ["this withdraws 1.5.0"])]
@@ -328,6 +328,53 @@ def test_signed_reports_in_the_source_are_verified_before_a_promotion(cluster, t
     caisson.wait_until(lambda: OLD.id in json.dumps(team.rows("repository=web")), 20, "the verified report")
 
 
+def trivy_report(packages, findings):
+    """packages: package URLs. findings: the package URL, the ID and its aliases of each."""
+    def parts(purl):
+        return purl.rpartition("/")[2].split("@")
+
+    return {"SchemaVersion": 2, "Results": [{
+        "Class": "os-pkgs",
+        "Packages": [{"Name": parts(one)[0], "Version": parts(one)[1], "Identifier": {"PURL": one}}
+                     for one in packages],
+        "Vulnerabilities": [
+            {"VulnerabilityID": own, "VendorIDs": aliases, "Severity": "HIGH", "PkgName": parts(purl)[0],
+             "InstalledVersion": parts(purl)[1], "PkgIdentifier": {"PURL": purl}}
+            for purl, own, *aliases in findings]}]}
+
+
+def test_attached_reports_are_compared_by_package_urls_and_cves(cluster, tmp_path):
+    team, key = Team(cluster, new_name(), None), Signer(tmp_path)
+    put_pipeline(cluster, two_stages(team.name, [{"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}])
+                 | {"keys": {"ci": {"pem": key.pem}}})
+    deb, newer, npm = "pkg:deb/debian/sqlite3@3.1", "pkg:deb/debian/sqlite3@3.2", "pkg:npm/sqlite3@3.1"
+    same = "pkg:npm/same@1.0"
+
+    def push(version, packages, findings):
+        Attacher(cluster).attest(1, f"dev/{team.name}/web", team.push("web", version), key, RESULT, {
+            "scanner": {"uri": "pkg:github/aquasecurity/trivy@0.58", "result": trivy_report(packages, findings)},
+            "metadata": {"scanFinishedOn": datetime.datetime.now(datetime.timezone.utc).isoformat()}})
+
+    push("1.0.0", [deb, same], [(deb, "CVE-2026-1"), (deb, "GHSA-aaaa", "CVE-2026-2"), (deb, "CVE-2026-3"),
+                                (deb, "CVE-2026-4"), (same, "CVE-2026-5")])
+    team.promote_all("--wait", "20s")
+    push("1.1.0", [newer, npm, same], [(npm, "CVE-2026-1"), (newer, "CVE-2026-2"), (newer, "CVE-2026-3"),
+                                       (newer, "DSA-1", "CVE-2026-4", "CVE-2026-6")])
+    caisson.wait_until(lambda: team.rows()["web"]["vulnerabilities"]["fixed"], 20, "the verified reports")
+    row = team.rows("repository=web")["web"]
+    assert [[(one["vulnerability"], one["purl"]) for one in row["vulnerabilities"][group]["list"]]
+            for group in ("added", "fixed")] == [[("CVE-2026-1", npm), ("DSA-1", newer)], [("CVE-2026-5", same)]]
+    assert table(team.diff("--services"))[1][-2:] == ["2 high", "1 high"]
+    shown = table(team.diff("--repository", "web"))
+    assert ["pkg:deb/debian/sqlite3", "3.1", "3.2"] in shown and ["pkg:npm/sqlite3", "-", "3.1"] in shown, shown
+    assert [len(row["packages"][group]) for group in ("added", "removed", "changed")] == [1, 0, 1]
+
+    # A report without a list of packages does not show that they are unchanged.
+    push("1.2.0", [], [(deb, "CVE-2026-1")])
+    caisson.wait_until(lambda: team.rows()["web"]["vulnerabilities"]["added"], 20, "the third report")
+    assert "packages are unknown: no scanner has listed all" in team.diff("--repository", "web")
+
+
 def test_which_tag_is_current(team):
     cases = {"commits": ("2.0.0", "4815162"), "dates": ("20270101", "20260101"), "calendar": ("2026.1.1", "1.0.0"),
              "abandoned": ("2.0.0-rc.1", "1.6.0"), "next": ("1.6.0", "2.0.0-rc.1"), "branch": ("1.6.0", "0.0.0-main"),
@@ -354,9 +401,6 @@ def test_a_pre_release_does_not_take_the_channel_of_a_final_release(team):
 
 
 def test_no_channel_moves_to_a_lower_version(cluster, team):
-    """Without forward_only, a channel may return from a pre-release to a final patch."""
-    put_pipeline(cluster, {**two_stages(team.name, (), tags={"version": "semver", "channels": ["stable"]}),
-                           "forwardOnly": True})
     team.release("web", "2.0.0-rc.1", "stable")
     team.release("web", "1.5.0")
     digest = team.push("web", "1.5.1")
@@ -417,7 +461,7 @@ def test_rows_name_exceptions_platforms_and_rebuilds(cluster, team):
     for options in (("--services",), ("--repository", "web")):
         shown = team.diff(*options)
         assert "1 critical, 1 high (1 with exception)" in shown
-    assert [row[0] for row in table(shown)[-3:]] == ["a", "b", "c"]
+    assert [row[0] for row in table(shown)[-4:]] == ["a", "b", "c", "zlib"]
 
 
 def test_several_stages_must_need_the_same_images(cluster, team):

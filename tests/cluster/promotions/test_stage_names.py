@@ -67,6 +67,6 @@ def test_stages_win_over_what_an_earlier_version_stored(fresh_cluster, released)
         run(cluster, remedy)
         run(cluster, f"promote dev/web:1 --to {name}")
         assert served(cluster, f"{name}/web") == before["virt"]
-    assert cluster.call(1, "/api/v1/overlaps").json() == {"overlaps": []}
+    assert cluster.call(1, "/api/v1/overlaps").json() == {"overlaps": [], "reserved": []}
     refused = put(cluster, "virtuals/virt", {"members": ["dev"]})
     assert refused.status == 409, refused

@@ -41,14 +41,14 @@ def test_each_platform_has_one_until_a_quarantine(cluster, shop):
         assert statement["predicate"]["image"] == shop.digests[0] and "admin" not in json.dumps(statement)
     assert f"receipts: {shop.receipts}" in shop.run("pipeline", "show", shop.name, "-o", "yaml")
 
-    shop.run("image", "quarantine", shop.digests[1], "--block-pull", "--reason", "a backdoor")
+    shop.run("image", "quarantine", shop.digests[1], "--reason", "a backdoor")
     assert shop.tags() == []
     shop.run("image", "unquarantine", shop.digests[1])
     shop.wait_for(shop.wanted)
     assert shop.envelopes() == envelopes
 
     layer = caisson.digest_of(cluster.image(shop.name + "arm64")[1])
-    shop.run("image", "quarantine", layer, "--block-pull", "--reason", "a backdoor")
+    shop.run("image", "quarantine", layer, "--reason", "a backdoor")
     shop.wait_for([])
     shop.run("image", "unquarantine", layer)
     shop.wait_for(shop.wanted)
@@ -65,10 +65,11 @@ def test_the_quarantine_of_an_index_holds_its_platforms(cluster, shop):
         return {cluster.call(1, f"/v2/{dev}/{path}", headers={"Accept": caisson.INDEX}).status
                 for path in ("manifests/1.1", f"manifests/{shop.digests[1]}", f"manifests/{shop.digests[2]}")}
 
-    shop.run("image", "quarantine", shop.digests[0], "--reason", "a backdoor")
+    mild = {"digest": shop.digests[0], "mode": "block-promotion", "reason": "a backdoor"}
+    assert cluster.call(1, "/api/v1/quarantines", "POST", mild).status == 201
     assert "quarantined" in shop.run("promote", f"{dev}:1.1", "--dry-run", code=2)
     assert statuses() == {200}
-    shop.run("image", "quarantine", shop.digests[0], "--block-pull", "--reason", "a backdoor")
+    shop.run("image", "quarantine", shop.digests[0], "--reason", "a backdoor")
     assert statuses() == {403}
     assert f"unquarantine {shop.digests[0]}" in shop.run("image", "unquarantine", shop.digests[1], code=1)
     shop.run("image", "unquarantine", shop.digests[0])
@@ -99,7 +100,7 @@ def test_a_quarantine_stops_the_same_config_and_layers_in_another_manifest(clust
                          ("config", {"layers": first["layers"] + second["layers"]}),
                          ("layers", {"config": second["config"]})):
         assert cluster.put_manifest(1, dev, tag, json.dumps(first | changed).encode(), first["mediaType"]).status == 201
-    shop.run("image", "quarantine", shop.digests[held], "--block-pull", "--reason", "a backdoor")
+    shop.run("image", "quarantine", shop.digests[held], "--reason", "a backdoor")
     try:
         assert "same config and layers" in shop.run("promote", f"{dev}:same", "--dry-run", code=2)
         shop.run("promote", f"{dev}:config", "--dry-run")
@@ -207,7 +208,7 @@ def test_exports_backups_and_mirrors_carry_them(fresh_cluster, run, tmp_path):
     shop.cluster.kill(1)
     assert shop.envelopes(second, f"{mirror.name}/") == envelopes
     shop.cluster.start()
-    shop.run("image", "quarantine", shop.digests[0], "--block-pull", "--reason", "a backdoor")
+    shop.run("image", "quarantine", shop.digests[0], "--reason", "a backdoor")
     path = f"/v2/{mirror.name}/{shop.receipts}/manifests/{tag_of(shop.digests[0])}"
     wait_until(lambda: second.call(1, path).status == 404, 60, "the second site withdraws it, too")
 

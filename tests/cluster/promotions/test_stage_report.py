@@ -185,14 +185,15 @@ def export(cluster, name, stage):
     ("eu", "*", False, ["name"], []),
     ("test", "**", False, ["repositories"], []),
     ("eu", "**", False, ["name", "repositories"], []),
-    ("test", "**", True, ["repositories"], ["absent"]),
+    ("test", "**", True, ["repositories"], ["before_pipeline", "absent"]),
 ])
 def test_a_report_survives_a_new_name_and_a_wider_pattern(cluster, stage, wildcard, is_pushed, settings, reasons):
-    name = put_pipeline(cluster, staged(new_name()))
+    name = new_name()
+    if is_pushed:  # The stage reserves this name.
+        cluster.push_image(1, f"test/{name}/deep/web", "1", name)
+    put_pipeline(cluster, staged(name))
     cluster.push_image(1, f"dev/{name}/web", "1", name)
     caisson.expect(ask(cluster, 1, name, "dev", "test", "1"), 200)
-    if is_pushed:
-        cluster.push_image(1, f"test/{name}/deep/web", "1", name)
     put_pipeline(cluster, staged(name, stage, wildcard))
     page = export(cluster, name, stage)
     assert ([one["to"] for one in page["releases"]], page["totals"]["is_complete"]) == (["test"], not reasons)
@@ -264,7 +265,7 @@ def test_a_chart_lacks_no_evidence_that_only_images_need(cluster, tmp_path):
     html = (tmp_path / "report.html").read_text()
     assert ([(one["gate"], one["repository"]) for one in release["checks"]], html.count("<mark>")) == (
         [("tests", f"test/{name}/web"), ("either", f"test/{name}/web")], 0)
-    assert "The gate does not apply to this kind of artifact." in html and "no report" not in html
+    assert "The gate does not apply to this kind of artifact." in html and "no recent report" not in html
 
 
 def test_every_change_fails_the_verification(cluster, shop):

@@ -10,7 +10,7 @@ import pytest
 
 import caisson
 from pipelines import new_approver
-from tagging_team import REASON, REVISION, Team, advised_rollbacks
+from tagging_team import REASON, REVISION, Team, advised_answer, advised_rollbacks
 
 # Each job has a commit and the sources of its services. The IDs are in no order, and a rebuild keeps its commit.
 JOBS = {
@@ -37,7 +37,9 @@ HABITS = {
 SAME, NEW = "same digest", "new digest"  # What a build of the same source gives.
 INHERITED = "new digest, and the label of the base image"
 
-# Jobs a and b are released first. Each step is "JOB > the job whose build prod then serves"; "!" is a refusal.
+# Jobs a and b are released first. Each step is "JOB > the job whose build prod then serves". "!" is a refusal, and
+# "#" is one by the tag rules.
+REFUSALS = {">": 0, "#": 2, "!": 4}  # The exit codes.
 STORIES = {
     "retry":                   "b > b",
     "last week's job":         "a ! b",
@@ -53,35 +55,34 @@ EXCEPTIONS = {
     # 1.4.1 can be pulled, but takes no channel from 1.5.0.
     ("semantic", SAME, "hotfix"):              "hotfix > b",
     ("semantic", NEW, "hotfix"):               "hotfix > b",
-    # A stamp is neither a version nor a commit ID, so it does not renew an earlier digest.
-    ("stamp", SAME, "revert"):                 "revert ! b",
-    ("stamp", SAME, "set, rollback, fix"):     "rollback > a, fix ! a",
+    # A full version never moves to another image.
+    ("semantic", NEW, "retry"):                "b # b",
+    ("run-version", NEW, "retry"):             "b # b",
+    ("calendar", NEW, "retry"):                "b # b",
 }
-# An automatic stage promotes each service on its own, so the refusal of api does not keep out web.
-AUTOMATIC_EXCEPTIONS = {("stamp", SAME, "set, rollback, fix"): "rollback > a, fix ! a/fix"}
+WAYS_ON = {">": [None], "#": ["new name"], "!": ["rollback", "new name"]}
 
 
 class Row(typing.NamedTuple):
     habit: str
     build: str
     story: str
-    way_on: str  # The advice to follow if the story ends with a refusal.
+    way_on: str | None = None  # The advice to follow if the story ends with a refusal.
 
-    def steps(self, is_automatic=False):
-        exceptions = EXCEPTIONS | AUTOMATIC_EXCEPTIONS if is_automatic else EXCEPTIONS
-        return [step.split() for step in exceptions.get(self[:3], STORIES[self.story]).split(", ")]
+    def steps(self):
+        return [step.split() for step in EXCEPTIONS.get(self[:3], STORIES[self.story]).split(", ")]
 
 
 def rows(habits=HABITS, builds=(SAME, NEW), stories=STORIES):
-    crossed = itertools.starmap(Row, itertools.product(habits, builds, stories, ("rollback", "new name")))
-    return [row for row in crossed if row.way_on == "rollback" or row.steps()[-1][1] == "!"]
+    crossed = itertools.starmap(Row, itertools.product(habits, builds, stories))
+    return [row._replace(way_on=way_on) for row in crossed for way_on in WAYS_ON[row.steps()[-1][1]]]
 
 
 @pytest.fixture
 def node(binary):
     assert binary
     with contextlib.closing(caisson.Cluster(nodes=1)) as cluster:
-        caisson.wait_until(lambda: cluster.status(1)["level"] >= 11, 60, "feature level 11")
+        caisson.wait_until(lambda: cluster.status(1)["level"] >= 12, 60, "feature level 12")
         yield cluster
 
 
@@ -95,18 +96,22 @@ def build(team, row, job):
     return HABITS[row.habit][{"a": 1, "b": 2, "hotfix": 4}.get(job, 3)].format(commit=commit, run=run)
 
 
-def follow(team, row, job, tag, told):
+def follow(team, row, job, told):
     """Does what the refusal advises. Prod must then serve what the job asked for."""
     if row.way_on == "new name":
         name, *_, new_tag = HABITS[row.habit]
         assert name in told if name else VERSION in told or COMMIT in told, "the refusal advises no suitable name"
         new_tag = new_tag or ("1.0.0" if VERSION in told else "{commit}")
-        team.release(new_tag.format(commit="e60d7f3", run=next(team.runs)), job, job)
+        new_tag = new_tag.format(commit="e60d7f3", run=next(team.runs))
+        # A higher version does not bring back the commit that the label names. A commit ID outranks the label.
+        if row.build == NEW and row.story.startswith("rollback") and name != COMMIT:
+            team.run(*advised_answer(team.release(new_tag, job, "a", REFUSALS["!"])))
+            assert team.serves(job), f"after the advised answer, prod must serve {job}"
+        else:
+            team.release(new_tag, job, job)
         return
     for words in advised_rollbacks(told):
         team.run(*words)
-    if len(team.manifests) > 1:  # The rollback restores only the refused service of a set.
-        team.promote(tag)
     assert team.serves(job), f"after the advised rollback, prod must serve {job}"
 
 
@@ -114,18 +119,20 @@ def play(team, row):
     team.release(build(team, row, "a"), "a", "a")
     before_b, bad = str(team.lockfile()["revision"]), build(team, row, "b")
     team.release(bad, "b", "b")
-    for job, result, serves in row.steps(team.is_automatic):
+    for job, result, serves in row.steps():
         if job != "rollback":
             tag = build(team, row, job)
-            told = team.release(tag, job, serves, is_refused=result == "!")
+            pinned = team.lockfile()["images"] if REFUSALS[result] else None
+            told = team.release(tag, job, serves, REFUSALS[result])
+            assert pinned is None or pinned == team.lockfile()["images"], "a refused job has changed the lockfile"
             continue
         if len(team.manifests) == 1:
             team.roll_back(f"prod/{team.name}/web:{bad}")
         else:  # In an automatic stage, the set has several revisions.
             team.roll_back("prod", "--pipeline", team.name, *["--to-revision", before_b] * team.is_automatic)
         assert team.serves(serves), f"after the rollback, prod must serve {serves}"
-    if result == "!":
-        follow(team, row, job, tag, told)
+    if row.way_on:
+        follow(team, row, job, told)
 
 
 def check(node, table, is_automatic):
@@ -166,8 +173,8 @@ def test_a_label_that_all_images_inherit_refuses_nothing(node):
 
 
 @pytest.mark.parametrize("place", ["labels", "annotations"])
-@pytest.mark.parametrize("commit, is_told", [("b", True), ("fix", False)])
-def test_a_higher_version_of_a_withdrawn_commit_is_released_with_the_earlier_reason(node, place, commit, is_told):
+@pytest.mark.parametrize("commit, is_same", [("b", True), ("fix", False)])
+def test_a_higher_version_of_a_withdrawn_commit_needs_an_answer_that_approvers_see(node, place, commit, is_same):
     team, ann = Team(node), new_approver(node, "ann", "**")
     for job, tag in ("a", "1.41.1"), ("b", "1.42.1"):
         team.build("web", job, job, **{place: {REVISION: JOBS[job][0]}})
@@ -177,9 +184,12 @@ def test_a_higher_version_of_a_withdrawn_commit_is_released_with_the_earlier_rea
     team.build("web", "again", "again", **{place: {REVISION: JOBS[commit][0]}})
     team.push("1.42.2")
     image = f"dev/{team.name}/web:1.42.2"
-    told = [team.promote("1.42.2", code=3), team.run("promotion", "show", image, auth=ann),
-            team.run("approve", image, auth=ann)]
-    assert [REASON in text for text in told] == [is_told] * 3, told
+    told = team.promote("1.42.2", code=4 if is_same else 3)
+    assert (REASON in told) == is_same, told
+    if is_same:
+        team.run(*advised_answer(told), code=3)
+    seen = [team.run("promotion", "show", image, auth=ann), team.run("approve", image, auth=ann)]
+    assert [("revision-label" in text, REASON in text) for text in seen] == [(is_same, is_same)] * 2, seen
     caisson.wait_until(lambda: team.serves("again"), 10, "prod serves 1.42.2")
 
 
@@ -195,4 +205,4 @@ def test_the_web_ui_shows_a_way_on_that_works(node, open_browser):
     page.go(f"#/promotion/{refused}", "main", "--to-revision")
     assert COMMIT in page.text("main") and advised_rollbacks(page.text("main")) == before_the_request
     assert team.serves("b")
-    follow(team, row, "a", JOBS["a"][0], page.text("main"))
+    follow(team, row, "a", page.text("main"))

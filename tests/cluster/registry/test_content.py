@@ -76,7 +76,7 @@ def test_a_quarantined_chart_is_not_offered_or_mounted(nodes, name):
     for version in ("1.0.0", "1.1.0", "1.2.0"):
         push_chart(nodes, 1, f"{name}/shop", version)
     layer = nodes.call(1, f"/v2/{name}/shop/manifests/1.1.0").json()["layers"][0]["digest"]
-    run(nodes, "image", "quarantine", layer, "--block-pull", "--reason", "a backdoor")
+    run(nodes, "image", "quarantine", layer, "--reason", "a backdoor")
     charts = nodes.call(1, f"/helm/{name}/index.yaml").json()["entries"]["shop"]
     assert [chart["version"] for chart in charts] == ["1.2.0", "1.0.0"]
     assert nodes.call(1, f"/v2/{name}/other/blobs/uploads/?mount={layer}&from={name}/shop", "POST", b"").status == 202
@@ -84,7 +84,7 @@ def test_a_quarantined_chart_is_not_offered_or_mounted(nodes, name):
 
 def test_a_quarantined_layer_blocks_even_the_first_pull_from_a_remote(nodes, hub, name):
     hub.push(APP, "bad", [name.encode()])
-    run(nodes, "image", "quarantine", digest_of(name.encode()), "--block-pull", "--reason", "a backdoor")
+    run(nodes, "image", "quarantine", digest_of(name.encode()), "--reason", "a backdoor")
     answer = Remote(nodes, hub).get("manifests/bad")
     assert answer.status == 403 and "a backdoor" in answer.error()[1], answer
 

@@ -45,7 +45,7 @@ class Builder:
                          layers=[self.blob(caisson.LAYER, os.urandom(8))])
 
     def attestation(self, subject=None):
-        layers = [self.blob("application/vnd.in-toto+json", os.urandom(8))
+        layers = [self.blob("application/vnd.in-toto+json", os.urandom(8).hex().encode())
                   | {"annotations": {"in-toto.io/predicate-type": "https://slsa.dev/provenance/v1"}}]
         if subject is None:
             config = self.blob(caisson.CONFIG, b'{"os": "unknown"}')
@@ -168,8 +168,8 @@ def test_a_version_whose_push_pauses_is_kept_for_the_index_or_says_why_not(clust
                            for one in builder.promotions()), 10, "the promotion of the index")
 
     builder.push("2.0.0", amended, arm, tags_parts=False)
-    wait_until(lambda: any(one["state"] == "blocked" for one in builder.promotions()), 10, "the blocked promotion")
-    said = command.run(cluster, "why", f"test/{builder.name}/web:2.0.0", code=2)
+    wait_until(lambda: any(one["code"] == "VERSION_TAKEN" for one in builder.promotions()), 10, "the refusal")
+    said = command.run(cluster, "why", f"test/{builder.name}/web:2.0.0", code=4)
     assert "a part of this index that was promoted before" in " ".join(str(said).split())
 
 

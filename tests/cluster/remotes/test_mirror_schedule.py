@@ -65,7 +65,7 @@ def test_a_quarantined_layer_holds_back_no_other_tag(nodes, hub, remote):
     for number in range(5):
         hub.push_index(APP, f"1.{number}", {"linux/amd64": [b"a bad base", b"%d" % number]})
     hub.push_index(APP, "2.0", {"linux/amd64": [b"a repaired base"]})
-    run(nodes, "image", "quarantine", caisson.digest_of(b"a bad base"), "--block-pull", "--reason", "has a backdoor")
+    run(nodes, "image", "quarantine", caisson.digest_of(b"a bad base"), "--reason", "has a backdoor")
     [look] = Mirror(nodes, remote=remote.name, repositories=[APP]).trouble("has a backdoor")
     assert look["trouble"].startswith("5 failures"), look
     hub.mood.fail = "close"
@@ -525,7 +525,7 @@ def test_quarantines_follow_to_the_second_site(nodes, logins):
                     for name, reference in ((here, "bad"), (here, bad), ("copied/web", "1"), (here, good))]
 
         def quarantine(digest):
-            return run(first, "image", "quarantine", digest, "--block-pull", "--reason", "has a backdoor",
+            return run(first, "image", "quarantine", digest, "--reason", "has a backdoor",
                        node=1).split()[1]
         hold = quarantine(bad)
         mirror.settle()

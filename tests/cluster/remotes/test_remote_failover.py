@@ -312,7 +312,7 @@ def test_quarantines_and_receipts_follow_whichever_node_has_trouble(site):
             with site.broken("no route", node):
                 mirror.settle()
                 assert site.cluster.call(1, f"/api/v1/promotions/{promotion}/receipt").status == 200
-                run(first, "image", "quarantine", digests[node], "--block-pull", "--reason", "has a backdoor", node=1)
+                run(first, "image", "quarantine", digests[node], "--reason", "has a backdoor", node=1)
                 assert mirror.api("/run", "POST").status == 204
                 wait_until(lambda: site.cluster.call(1, f"{here}/manifests/{digests[node]}").status == 403, 30,
                            "the quarantine follows")

@@ -109,16 +109,30 @@ def test_a_tag_is_followed_after_its_image_left_the_remote(nodes, hub):
 
 
 @pytest.mark.slow
-def test_a_registry_may_go_back_to_an_older_image(nodes, hub):
+@pytest.mark.parametrize("forward_only", [True, False])
+def test_a_registry_may_go_back_to_an_older_image(nodes, hub, forward_only):
     remote = Remote(nodes, hub)
-    base = remote_pipeline(nodes, remote, auto="newest")
+    base = remote_pipeline(nodes, remote, None if forward_only else {"forwardOnly": False}, auto="newest")
     first = hub.repository(APP).tags["1.0"]
     second = hub.push(APP, "2.0", [b"a release that is taken back"])
-    for image in (first, second, first):
+
+    def serve(image):
         hub.repository(APP).tags["1.0"] = image
-        wait_until(lambda: remote.digest() == image, 10, "the tag has moved")  # pylint: disable=cell-var-from-loop
-        wait_until(lambda: digest_at(nodes, f"{base}/app/manifests/1.0", 2) == image,  # pylint: disable=W0640
-                   60, "the image in the next stage")
+        wait_until(lambda: remote.digest() == image, 10, "the tag has moved")
+
+    def expect(image):
+        wait_until(lambda: digest_at(nodes, f"{base}/app/manifests/1.0", 2) == image, 60, "the image in the next stage")
+
+    def codes():
+        return [one["code"] for one in nodes.call(1, f"/api/v1/promotions?pipeline={base}").json()["promotions"]]
+
+    for image in (first, second):
+        serve(image)
+        expect(image)
+    serve(first)
+    if forward_only:
+        wait_until(lambda: "WAS_REPLACED" in codes(), 60, "the refusal")
+    expect(second if forward_only else first)
 
 
 @pytest.mark.slow

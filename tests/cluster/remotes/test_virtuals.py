@@ -149,7 +149,7 @@ def test_helms_index_has_the_charts_that_a_pull_would_get(nodes, hub):
         assert hub.count() == 0
     reader = new_user(nodes, f"reader-{virtual.name}", ["pull"], f"{virtual.base}/**")
     assert charts(nodes, virtual.name, auth=reader) == {"shop": other}
-    command.run(nodes, "image", "quarantine", caisson.digest_of(manifest), "--block-pull", "--reason", "a backdoor")
+    command.run(nodes, "image", "quarantine", caisson.digest_of(manifest), "--reason", "a backdoor")
     assert charts(nodes, f"{virtual.name}/a") == {"shop": ours[1:]}
     virtual.put(claims={virtual.base: ["a/**"]})
     assert charts(nodes, f"{virtual.name}/a", auth=reader) == {"shop": [f"{virtual.name}/a/shop:9.0.0"]}

@@ -155,6 +155,8 @@ CASES = {
     "signed report, at its worst": (350, lambda image: image.verification(DSSE, image.signed(REPORT, {
         "scanner": {"uri": "pkg:github/aquasecurity/trivy", "result": {"SchemaVersion": 2, "Results": []}},
         "metadata": {"scanFinishedOn": "2026-01-02T03:04:05Z"}, **worst_sbom(40 * MIB)}, x=costly(990_000)))),
+    "signed report of the largest size": (350, lambda image: image.verification(DSSE, image.signed(REPORT, {
+        "scanner": {"result": {"SchemaVersion": 2, "Results": []}}, "x": "x" * 79 * MIB, "y": costly(300_000)}))),
     "unsigned SBOM, at its worst": (350, lambda image: image.verification(SPDX, worst_sbom(60 * MIB))),
     "SBOM in a string, at its worst": (350, lambda image: image.verification(IN_TOTO, {
         **image.statement(SBOM, json.dumps(worst_sbom(55 * MIB))), "x": costly(990_000)})),

@@ -301,14 +301,18 @@ def test_the_cluster_shows_its_zones_and_sites(fresh_cluster, open_browser):
 def test_what_people_push_and_report_is_text(shop, open_browser):
     labels = {HOSTILE: HOSTILE, "org.opencontainers.image.source": "javascript:alert(1)"}
     digest = shop.push("sandbox/hostile", "x", labels, ["debian:12", HOSTILE])
-    barred = shop.do("POST", "/quarantines", {"digest": digest, "reason": HOSTILE + "\u202e"})
     page = page_as(shop, open_browser, "admin")
     page.errors()
     page.go(f"#/image/sandbox/hostile@{digest}", "dd", "onerror")
     assert not page.script("return document.querySelectorAll('main img, main script').length")
     links = page.script("return [...document.querySelectorAll('main a')].map((one) => one.href)")
     assert links and all(one.startswith("http") for one in links), links
+    barred = shop.do("POST", "/quarantines", {"digest": digest, "reason": HOSTILE + "\u202e"})
+    page.driver.refresh()
+    page.until("p.bad", "Quarantined")
     assert page.text("p.bad").endswith(HOSTILE + r"\u202e")  # It would reverse the text after it.
+    assert not page.script("return document.querySelectorAll('main img, main script').length")
+    assert not any("onerror" in one for one in page.texts("dd")), "a quarantine hides the labels, as it blocks pulls"
     assert page.driver.title == "hostile x · Caisson"
     page.go("#/search?q=" + urllib.parse.quote(HOSTILE), "h1", "onerror")
     assert page.driver.title.startswith("Search for")

@@ -127,7 +127,6 @@ def test_a_quarantine_and_a_freeze(shop, open_browser):
     page.go("#/image/acts/held:1.0", "h1", "1.0")
     ask(page, "Quarantine", "acts/held:1.0")
     page.fill("reason", "a backdoor", "dialog")
-    page.press("dialog option", "and pulls")
     agree(page, "Quarantine")
     assert shop.cluster.call(1, f"/v2/acts/held/manifests/{digest}").status == 403
     ask(page, "Lift the quarantine", "a backdoor", "no longer block pulls and promotions")

@@ -70,11 +70,10 @@ def test_a_package_is_found_without_a_vulnerability(cluster, open_browser):
         page.go(f"#/search?q=no{name}", "p.after", "not scanned. Attached SBOMs are not searched.")
 
 
-def test_a_version_without_its_epoch_is_explained(cluster, open_browser):
+def test_a_version_is_shown_with_its_epoch(cluster, open_browser):
     name = "e" + uuid.uuid4().hex[:8]
     with ScanWorker(cluster, f"{name}/*") as worker:
         worker.scan(cluster.push_image(1, f"{name}/web", "1.0", name),
                     [Finding("CVE-2026-3", "high", "zlib1g", "1:1.2.13", "1:1.2.14")])
         page = open_browser(cluster.url(1)).log_in(cluster.admin)
-        page.go(f"#/image/{name}/web:1.0?tab=vulnerabilities", "tbody tr", "zlib1g 1.2.13 1:1.2.14")
-        page.until("p.after", "without their epoch")
+        page.go(f"#/image/{name}/web:1.0?tab=vulnerabilities", "tbody tr", "zlib1g 1:1.2.13 1:1.2.14")

@@ -7,7 +7,7 @@ import pytest
 import caisson
 import command
 from browser import axe
-from releases import login, new_waiting, page_as
+from releases import id_of, login, new_waiting, page_as
 
 # Answers to reads wait until the test releases them; decisions do not.
 HOLD_ANSWERS = """
@@ -153,7 +153,13 @@ def test_the_form_offers_channels_and_tells_which_stay(shop, open_browser):
 
 
 def test_an_image_with_only_a_channel_keeps_its_earlier_version(shop):
-    digest = shop.bring("shelf", "1.0.0", tags=["stable"])
+    digest = shop.bring("shelf", "1.0.0", to="test")
+    promotion = id_of(shop.cluster.call(1, "/api/v1/promotions", "POST", {  # By its tag, it would keep the version.
+        "pipeline": "shop", "to": "prod", "items": [{"repo": "test/shop/shelf", "digest": digest, "tags": ["stable"]}]},
+        auth=login("ci")))
+    for user in ("alice", "bob"):
+        shop.approve(promotion, user)
+    shop.until_committed(promotion)
     manifest = shop.cluster.call(1, f"/v2/dev/shop/shelf/manifests/{digest}", headers={"Accept": caisson.INDEX}).body
     assert shop.cluster.put_manifest(1, "dev/shop/shelf", "9.9.9", manifest, caisson.INDEX).status == 201
     shop.do("PUT", "/users/frank", {"password": login("frank")[1],
@@ -170,8 +176,8 @@ def test_a_stage_goes_back(shop, open_browser):
     page = page_as(shop, open_browser, "alice")
     page.go("#/stage/shop/prod", "tbody tr", "Roll back to this")
     page.until(".now", "1.1.0 stable")
-    page.until("a[href$='repository=prod%2Fshop%2Fmail']", "Roll back")
-    assert not page.texts("a[href$='repository=prod%2Fshop%2Fapi']")  # It has had only one release.
+    page.until("a[href$='repository=prod%2Fshop%2Fmail&release=1.1.0']", "Roll back")
+    assert not page.texts("a[href*='repository=prod%2Fshop%2Fapi']")  # It has had only one release.
     page.press("a.ask", "Roll back to this")  # The newest revision but one.
     page.until("h1", "Roll back prod to revision")
     page.until(".moves", "stable: 1.1.0 → 1.0.0")
@@ -262,29 +268,36 @@ def approve_shown(shop, page):
 def test_a_mistyped_version_is_withdrawn(shop, open_browser):
     typo = shop.bring("fax", "15.0.0")
     page = page_as(shop, open_browser, "admin")
-    page.go(f"#/image/prod/shop/fax@{typo}", ".releases", "prod/shop/fax: current and leading since revision")
+    page.go(f"#/image/prod/shop/fax@{typo}", ".releases", "prod/shop/fax: current, and the head since revision")
     page.press("main button", "Withdraw")
-    page.until("dialog .refusal", "ollback")
+    page.until("dialog .refusal", "has no release before 15.0.0")
     shop.bring("fax", "1.5.0")
     page.go("#/board/shop?q=fax", "td", "1 other current release")
     page.go(f"#/image/prod/shop/fax@{typo}", ".releases")
     page.press("main button", "Withdraw")
-    page.until("dialog", "Flux and Argo CD Image Updater")
-    page.until("dialog .effects", "1.5.0 leads afterwards")
+    page.until("dialog", "Its tags leave the tag list, but can still be pulled")
+    page.until("dialog .effects", "1.5.0 was never the head")
     assert not page.problems(axe())
     page.press("dialog [name=delete_tags]")
     page.until("dialog .effects", "Deletes the tag prod/shop/fax:15.0.0")
-    assert "Flux" not in page.text("dialog")
     page.fill("reason", "meant 1.5.0", "dialog")
     page.press("dialog button.main", "Withdraw from prod")
-    page.until("h1", "Withdrawal from prod: fax 15.0.0")
+    page.until("h1", "Rollback of prod: fax 1.5.0")
     page.until("main .effects", "Deletes the tag prod/shop/fax:15.0.0")
     page.go("#/board/shop?q=fax", ".coming", "withdraws 15.0.0 and deletes 1 tag")
     page.press(".coming")
-    page.until("h1", "Withdrawal from prod")
+    page.until("h1", "Rollback of prod")
     approve_shown(shop, page)
     page.go(f"#/image/prod/shop/fax@{typo}", ".releases", "withdrawn on request")
     page.go("#/stage/shop/prod", "tbody tr", "withdrew fax")
+    backport = shop.bring("fax", "1.4.9")  # It is no head, so no release comes back.
+    page.go(f"#/image/prod/shop/fax@{backport}", ".releases")
+    page.press("main button", "Withdraw")
+    page.until("dialog .effects", "Withdraws prod/shop/fax 1.4.9")
+    page.fill("reason", "no longer maintained", "dialog")
+    page.press("dialog button.main", "Withdraw from prod")
+    page.until("h1", "Withdrawal from prod: fax 1.4.9")
+    approve_shown(shop, page)
 
 
 @pytest.mark.slow
@@ -292,10 +305,12 @@ def test_commit_tags_go_back(shop, open_browser):
     for tag in ("9fc0a1b", "0a1b2c3"):
         shop.bring("sms", tag)
     page = page_as(shop, open_browser, "admin")
-    page.go("#/rollback/shop/prod?repository=prod/shop/sms", ".effects", "Withdraws prod/shop/sms 0a1b2c3")
-    page.press("a", "Also delete the newer tags")
+    page.go("#/stage/shop/prod?q=sms", ".now", "0a1b2c3")
+    page.press("a.ask[href*='repository=prod%2Fshop%2Fsms']", "Roll back")
+    page.until(".effects", "Withdraws prod/shop/sms 0a1b2c3")
+    page.press("a", "Also delete their tags")
     page.until(".effects", "Deletes the tag prod/shop/sms:0a1b2c3")
-    page.press("a", "Keep the newer tags")
+    page.press("a", "Keep their tags")
     page.until_gone(".effects", "Deletes")
     page.press("button", "Roll back prod/shop/sms")
     page.until("h1", "Rollback of prod: sms 9fc0a1b")

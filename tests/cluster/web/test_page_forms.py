@@ -223,48 +223,55 @@ def test_a_cancellation(shop, open_browser):
     page.until(".lead", "Cancelled")
 
 
-def test_a_refused_rollback_has_a_way_on(shop, open_browser):
-    shop.do("PUT", "/pipelines/undo", {"pipeline": "undo", "forwardOnly": True, "stages": [
-        {"name": "dev", "repos": "undo-dev/*", "write": "open"},
-        {"name": "live", "repos": "undo/*", "write": "promotion-only", "from": "dev"}]})
-    request, images = {"pipeline": "undo", "to": "live", "wait": 20}, {}
-    for tag in ("1.0.0", "1.1.0"):
-        images[tag] = [{"digest": shop.push(f"undo-dev/{name}", tag), "tags": ["stable"], "repo": f"undo-dev/{name}"}
-                       for name in "abc"]
-        shop.do("POST", "/promotions", {**request, "items": images[tag]}, 200)
-    shop.do("POST", "/promotions", {**request, "kind": "rollback", "items": [
-        {**item, "repo": item["repo"].replace("-dev", "")} for item in images["1.0.0"]]}, 200)
-    page = page_as(shop, open_browser, "admin")
-    page.go("#/rollback/undo/live/2?default=true&only=undo/a,undo/b", "p.bad", "forward_only")
-    page.press("main a", "Choose revision 2 anyway")
-    page.until_gone("p.bad", "forward_only")
-    Form(page, "rollback").send("Roll back live", reason="it was the database")
-    page.until("h1", "Rollback of live")
+def released_to_live(shop, name, seeds):
+    """Makes a pipeline without gates, and promotes each version of seeds with the channel stable. Versions with the
+    same seed are one image."""
+    shop.do("PUT", f"/pipelines/{name}", {"stages": [{"name": "dev", "repos": f"{name}-dev/*"},
+                                                     {"name": "live", "repos": f"{name}/*"}]})
+    for tag, seed in seeds.items():
+        digest = shop.cluster.push_image(1, f"{name}-dev/ledger", tag, name + seed)
+        shop.do("POST", "/promotions", {"pipeline": name, "to": "live", "wait": 20, "items": [
+            {"digest": digest, "tags": [tag, "stable"], "repo": f"{name}-dev/ledger"}]}, 200)
+
+
+def roll_back_ledger(page, name, move):
+    page.until(".moves", move)
+    Form(page, "rollback").send("Roll back", reason="alarm")
+    page.until("h1", "Rollback of")
+    page.until(".lead", "Done")
+    page.go(f"#/stage/{name}/live", ".now", f"{move.split()[-1]} stable")
 
 
 def test_a_second_rollback_does_not_offer_the_bad_release(shop, open_browser):
-    shop.do("PUT", "/pipelines/twice", {"pipeline": "twice", "forwardOnly": True, "stages": [
-        {"name": "dev", "repos": "twice-dev/*", "write": "open"},
-        {"name": "live", "repos": "twice/*", "write": "promotion-only", "from": "dev"}]})
-    for tag in ("1.0.0", "2.0.0", "2.1.0"):
-        shop.do("POST", "/promotions", {"pipeline": "twice", "to": "live", "wait": 20, "items": [
-            {"digest": shop.push("twice-dev/ledger", tag), "tags": [tag, "stable"], "repo": "twice-dev/ledger"}]}, 200)
+    released_to_live(shop, "twice", {"1.0.0": "a", "2.0.0": "b", "2.1.0": "c"})
     page, address = page_as(shop, open_browser, "admin"), "#/rollback/twice/live?repository=twice/ledger"
+    page.go(address, "main p", "Choose a release or a revision")
+    page.press("main p a", "stage live")
+    for bad, good in (("2.1.0", "2.0.0"), ("2.0.0", "1.0.0")):
+        page.press(f"a.ask[href$='release={bad}']")
+        page.until("h1", f"Roll back twice/ledger {bad}")
+        roll_back_ledger(page, "twice", f"{bad} → {good}")
+    assert shop.cluster.call(1, "/v2/twice/ledger/tags/list").json()["tags"] == ["1.0.0", "stable"]
+    for release, why in (("2.1.0", "is withdrawn already"), ("1.0.0", "has no earlier release"),
+                         ("3.0.0", "is not in this stage"), ("stable", "can name several images")):
+        page.go(f"{address}&release={release}", "main p", f"{release} {why}")
+        assert not page.texts("main form") and not page.texts("main p.bad")
+    page.go("#/rollback/twice/live/2", "main p", "This undoes a rollback of twice/ledger")
+    roll_back_ledger(page, "twice", "1.0.0 → 2.0.0")
 
-    def roll_back(move):
-        page.until("label.tick", move)
-        Form(page, "rollback").send("Roll back twice/ledger", reason="alarm")
-        page.until("h1", "Rollback of")
 
-    page.go(address)
-    roll_back("2.1.0 → 2.0.0")
-    page.go(address, "main p", "admin rolled back 2.1.0 in revision 4, reason: alarm")
-    assert "--to-revision" not in page.text("main") and not page.texts("main form")
-    page.press("a.main", "Go back to the release before 2.0.0")
-    roll_back("2.0.0 → 1.0.0")
-    page.go(address, "main p", "There is no release before 1.0.0")
-    page.press("main a", "Undo the rollback and restore 2.0.0")
-    roll_back("1.0.0 → 2.0.0")
+def test_a_rollback_says_that_the_image_is_still_served(shop, open_browser):
+    released_to_live(shop, "again", {"1.0.0": "good", "1.1.0": "bad", "1.2.0": "bad"})
+    page = page_as(shop, open_browser, "admin")
+    address = "#/rollback/again/live?repository=again/ledger&release=1.1.0"
+    page.go(address, "p.wait", "Its image is not withdrawn")
+    Form(page, "rollback").send("Roll back", reason="alarm")
+    page.until(".lead", "Done")
+    page.go(address, "p.bad", "stable still serves its image, as the release 1.2.0")
+    page.press("p.bad a", "Roll back 1.2.0")
+    roll_back_ledger(page, "again", "→ 1.0.0")
+    page.go(address, "main p", "1.1.0 is withdrawn already")
+    assert not page.texts("main p.bad")
 
 
 def test_a_rollback(shop, open_browser):

@@ -1,8 +1,6 @@
 """The tabs of an image in a real browser."""
-import base64
 import gzip
 import json
-import zlib
 
 import pytest
 
@@ -11,7 +9,7 @@ import scanning
 from artifacts import CHART
 from browser import axe
 from pipelines import ask, new_name, put_pipeline, two_stages
-from scan_worker import RESULT, Finding, ScanWorker, report
+from scan_worker import RESULT, Finding, ScanWorker
 from signer import SPDX, Attacher, Signer, spdx
 
 pytestmark = pytest.mark.long
@@ -101,14 +99,14 @@ def test_a_finding_has_its_title_score_and_link(cluster, open_browser, tmp_path,
                   "CVE-2026-2": {"title": "Incomplete fix for CVE-2020-9", "score": 8.8, "url": "https://a.example/2"}}
     found = [Finding(one) for one in ("CVE-2026-3", *advisories)]
     with ScanWorker(cluster, repository if source == "scanner" else "none/*") as worker:
+        statement = worker.statement(digest, found)
+        result = statement["predicate"]["scanner"]["result"]
+        for one in result["Results"][0]["Vulnerabilities"][1:]:
+            title, score, url = advisories[one["VulnerabilityID"]].values()
+            one.update(Title=title, CVSS={"nvd": {"V3Score": score}}, PrimaryURL=url)
         if source == "scanner":
-            worker.scan(digest, found,
-                        advisories=base64.b64encode(zlib.compress(json.dumps(advisories).encode())).decode())
+            caisson.expect(worker.put_result(digest, statement), 200)
         else:
-            result = report("trivy", found)
-            for one in result["Results"][0]["Vulnerabilities"][1:]:
-                title, score, url = advisories[one["VulnerabilityID"]].values()
-                one.update(Title=title, CVSS={"nvd": {"V3Score": score}}, PrimaryURL=url)
             put_pipeline(cluster, two_stages(name, [{"id": "scan", "type": "vulnerabilities", "max": {"high": 3}}])
                          | {"keys": {"ci": {"pem": signer.pem}}})
             Attacher(cluster).attest(1, repository, digest, signer, RESULT, {"scanner": {"result": result}})
@@ -121,6 +119,30 @@ def test_a_finding_has_its_title_score_and_link(cluster, open_browser, tmp_path,
         assert page.script("return [...document.querySelectorAll('tbody a')].map((a) => a.href)") == [
             "https://a.example/2"]
         assert not page.problems(axe())
+
+
+def test_a_long_list_of_findings_is_shown_and_exported_whole(cluster, open_browser):
+    repository = f"dev/{new_name()}/web"
+    digest = cluster.push_image(1, repository, "1", repository)
+    with ScanWorker(cluster, repository) as worker:
+        statement = worker.statement(digest, [*(Finding("CVE-1", "critical", "=sqlite3", "1:3") for _ in "12"),
+                                              *(Finding(f"CVE-2026-{n}", "low") for n in range(20_000))])
+        listed = statement["predicate"]["scanner"]["result"]["Results"][0]["Vulnerabilities"]
+        for one, kind in zip(listed, ("npm", "pypi"), strict=False):
+            one["PkgIdentifier"] = {"PURL": f"pkg:{kind}/sqlite3@3"}
+        for one in listed:
+            one["Title"] = one["VulnerabilityID"] + " needs a second page" * 6
+        caisson.expect(worker.put_result(digest, statement), 200)
+        page = open_browser(cluster.url(1)).log_in(cluster.admin)
+        page.go(f"#/image/{repository}:1?tab=vulnerabilities", ".table-tools", "20,002 vulnerabilities")
+        assert page.texts("[data-head=package]")[:2] == ["=sqlite3 1:3\npkg:npm/sqlite3",
+                                                         "=sqlite3 1:3\npkg:pypi/sqlite3"]
+        page.script(CATCH_EXPORT)
+        page.press("button", "Export CSV")
+        page.until("body[data-csv]")
+        lines = page.script("return document.body.dataset.csv").splitlines()
+        assert len(lines) == 20_003 and all("second page" in line for line in lines[1:])
+        assert lines[1].startswith('"CVE-1","critical","\'=sqlite3","1:3"') and "pkg:npm/sqlite3@3" in lines[1]
 
 
 def test_an_index_lists_the_evidence_of_its_platforms(cluster, open_browser, tmp_path):

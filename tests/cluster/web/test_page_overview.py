@@ -72,7 +72,8 @@ def test_a_release_of_15_services_shows_its_two_changes(fresh_cluster, open_brow
     assert len(page.texts("a.coming")) == 2 and page.texts(".warning") == ["warning from size"] * 3
     page.press(".tasks a")
     page.until("h1", "2 images to prod")
-    assert page.texts(".promoted tbody th") == ["mail", "web"] and "cart" not in page.text("main")
+    assert page.texts(".promoted tbody th") == ["mail", "web"] and "prod/shop/cart" not in page.text("main")
+    assert "test/shop/cart 1.0.0" in page.text("main"), "the gate names every image that it warns of"
     page.press("summary", "13 unchanged images")
     page.until("details li", "prod/shop/cart 1.0.0")
     assert page.problems(axe()) == []

@@ -58,10 +58,10 @@ def pages(cluster, path, auth=True, key="tags"):
     return found
 
 
-def remote_pipeline(cluster, remote, **stage):
-    """Creates a pipeline from hub/library/* to base-N/*; returns the target's prefix."""
+def remote_pipeline(cluster, remote, settings=None, **stage):
+    """Creates a pipeline from hub/library/* to base-N/*; returns the target's prefix. settings: the pipeline's."""
     base = f"base-{remote.name}"
-    return put_pipeline(cluster, {"pipeline": base, "stages": [
+    return put_pipeline(cluster, {"pipeline": base, **(settings or {}), "stages": [
         {"name": "upstream", "repos": f"{remote.name}/library/*", "write": "remote"},
         {"name": "approved", "repos": f"{base}/*", "write": "promotion-only", "from": "upstream", **stage}]})
 

@@ -124,7 +124,8 @@ class Sender:
 
     def tags_promoted(self, n):
         self.way(1)
-        return self.promote([{"repo": "way/one/web", "tag": "v0", "tags": [f"t{i}" for i in range(n)]}])
+        return self.promote([{"repo": "way/one/web", "tag": f"v{self.made['images'] - 1}",
+                              "tags": [f"t{i}" for i in range(n)]}])
 
     def until(self, n, method, path, body):
         """Sends requests until there are n objects; returns the answer to the last one."""

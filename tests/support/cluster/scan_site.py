@@ -78,9 +78,9 @@ class Site:
     def push(self, tag, image):
         return scanning.push(self.cluster, f"{self.repository}:{tag}", image, self.node)
 
-    def once(self, code=0, timeout=600, **more):
+    def once(self, code=0, timeout=600, binary=caisson.BINARY, **more):
         """Runs a worker until nothing waits; returns what it printed."""
-        done = subprocess.run([caisson.BINARY, "scan", "worker", "--config", self.file, "--once"], env=self.environment,
+        done = subprocess.run([binary, "scan", "worker", "--config", self.file, "--once"], env=self.environment,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout, check=False,
                               **more)
         assert done.returncode == code, f"exit code {done.returncode}:\n{done.stdout}"

@@ -4,6 +4,7 @@ import collections
 import itertools
 import json
 import re
+import shlex
 
 import caisson
 import command
@@ -21,6 +22,13 @@ def advised_rollbacks(text):
     return [line.split() for line in dict.fromkeys(found)]
 
 
+def advised_answer(text):
+    """Returns the arguments of the command that declares a label inherited."""
+    found = re.search(r"caisson (promote .* --answer revision-label=inherited)", text)
+    assert found, f"no way past the label in:\n{text}"
+    return shlex.split(found[1])
+
+
 class Team:
     def __init__(self, node, is_automatic=False):
         self.node, self.name, self.is_automatic = node, new_name(), is_automatic
@@ -33,7 +41,7 @@ class Team:
     def set_gates(self, *gates):
         prod = {"name": "prod", "repos": f"prod/{self.name}/*", "write": "promotion-only", "from": "dev",
                 "channel": "stable", "gates": list(gates), **({"auto": "newest"} if self.is_automatic else {})}
-        put_pipeline(self.node, {"pipeline": self.name, "forwardOnly": True, "stages": [
+        put_pipeline(self.node, {"pipeline": self.name, "stages": [
             {"name": "dev", "repos": f"dev/{self.name}/*", "write": "open"}, prod]})
 
     def run(self, *words, **more):
@@ -67,17 +75,17 @@ class Team:
     def promote(self, tag, **more):
         return self.run("promote", *(f"dev/{self.name}/{service}:{tag}" for service in self.manifests), **more)
 
-    def release(self, tag, job, serves, is_refused=False):
+    def release(self, tag, job, serves, refusal=0):
         """Pushes the last builds, promotes them unless the stage does, and checks that prod then serves the builds of
-        the job `serves`. Returns what the team is told."""
+        the job `serves`. refusal: the exit code of a manual promotion. Returns what the team is told."""
         def has_arrived():
-            return self.serves(serves) and (is_refused or all(job in self.jobs_at(one, tag) for one in self.manifests))
+            return self.serves(serves) and (refusal or all(job in self.jobs_at(one, tag) for one in self.manifests))
 
         changes_nothing, earlier = self.is_automatic and has_arrived(), self.refused()
         self.push(tag)
         told = ""
         if not self.is_automatic:
-            told = self.promote(tag, code=4 if is_refused else 0)
+            told = self.promote(tag, code=refusal)
         elif changes_nothing:
             caisson.let_pass(SECONDS_OF_REST)
         else:
@@ -87,9 +95,9 @@ class Team:
             return told
         refused = sorted(self.refused() - earlier)
         told = "".join(self.run("why", one, code=4) for one in refused)
-        assert is_refused or not refused, f"{tag} is refused"
+        assert refusal or not refused, f"{tag} is refused"
         # An image that the stage skips has no promotion. The audit trail then advises `caisson promote`.
-        return told or (self.promote(tag, code=4) if is_refused else "")
+        return told or (self.promote(tag, code=refusal) if refusal else "")
 
     def roll_back(self, *words):
         """Rolls back, and lifts the hold on automatic promotions as the messages say."""
@@ -115,16 +123,14 @@ class Team:
         return self.builds[answer.headers["Docker-Content-Digest"]] if answer.status == 200 else set()
 
     def lockfile(self):
-        return json.loads(command.run(self.node, "stage", "lockfile", "prod", "--pipeline", self.name, "--leading",
-                                      node=1))
+        return json.loads(command.run(self.node, "stage", "lockfile", "prod", "--pipeline", self.name, node=1))
 
     def serves(self, job):
-        """Whether the channels and the lockfile have a build of this job. "A/B" names a job for each service."""
-        wanted = dict(zip(self.manifests, itertools.cycle(job.split("/"))))
+        """Whether the channels and the lockfile have a build of this job."""
         channels = ("stable", "latest") if self.is_automatic else ("stable",)
         self.last_seen = {(one, tag): self.jobs_at(one, tag) for one in self.manifests for tag in channels}
-        if not all(wanted[one] in jobs for (one, _), jobs in self.last_seen.items()):
+        if not all(job in jobs for jobs in self.last_seen.values()):
             return False
         pinned = {one["name"]: self.builds[one["digest"]] for one in self.lockfile()["images"]}
         self.last_seen |= {(one, "lockfile"): pinned.get(one, set()) for one in self.manifests}
-        return all(wanted[one] in self.last_seen[one, "lockfile"] for one in wanted)
+        return all(job in jobs for jobs in self.last_seen.values())

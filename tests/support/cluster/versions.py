@@ -62,6 +62,15 @@ def own_level(cluster):
     return level if announced == [level] * 3 else None
 
 
+def wait_migrated(cluster):
+    """Waits until the cluster has today's level, and every node has the ledger of the earlier releases."""
+    def is_done(node):
+        return (cluster.status(node)["level"] >= 12 and
+                not cluster.call(node, "/api/v1/withdrawn-tags").json()["is_migrating"])
+
+    caisson.wait_until(lambda: all(map(is_done, (1, 2, 3))), 60, "the earlier releases are recorded")
+
+
 def write_at_all(cluster, tag):
     for node in (1, 2, 3):
         cluster.push_image(node, "mixed/app", f"{tag}-{node}", f"{tag}{node}")

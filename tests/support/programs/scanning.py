@@ -248,21 +248,22 @@ def _grype_rows(advisories, built):
     for release in {one.release for one in advisories}:
         end_of_life = "2022-09-10 00:00:00+00:00" if int(release) <= 10 else None
         yield "operating_systems", (int(release), "debian", "debian", release, "", "", "", "", end_of_life, None)
-    kinds = {one.package: LANGUAGES.get(one.source, ("deb", "dpkg")) for one in advisories}
-    packages = sorted(kinds)
-    for i, package in enumerate(packages, 1):
-        yield "packages", (i, kinds[package][0], package)
+    packages = {}
+    for one in advisories:
+        packages.setdefault((LANGUAGES.get(one.source, ("deb",))[0], one.package), len(packages) + 1)
+    for (kind, package), i in packages.items():
+        yield "packages", (i, kind, package)
     for i, one in enumerate(advisories, 1):
         system = None if one.source in LANGUAGES else int(one.release)
-        affected = {"version": {"type": kinds[one.package][1],
-                                "constraint": f"< {one.fixed}" if one.fixed else ""},
+        kind, versions = LANGUAGES.get(one.source, ("deb", "dpkg"))
+        affected = {"version": {"type": versions, "constraint": f"< {one.fixed}" if one.fixed else ""},
                     "fix": {"version": one.fixed, "state": "fixed"} if one.fixed else {"state": "not-fixed"}}
         yield "blobs", (2 * i, json.dumps({
             "id": one.id, "description": f"A flaw in {one.package}", "refs": [{"url": f"https://cve.example/{one.id}"}],
             "severities": [{"scheme": "CHMLN", "value": one.severity}]}))
         yield "blobs", (2 * i + 1, json.dumps({"ranges": [affected]}))
         yield "vulnerability_handles", (i, one.id, "active", None, None, None, "debian", 2 * i)
-        yield "affected_package_handles", (i, i, system, packages.index(one.package) + 1, 2 * i + 1)
+        yield "affected_package_handles", (i, i, system, packages[kind, one.package], 2 * i + 1)
 
 
 def _sqlite(tables, rows):

@@ -429,7 +429,7 @@ static bool fits(const char *rule, const char *claims)
     const struct trust_rule written = {.claims = bytes_of_string(rule)};
     json_t *object = json_loads(claims, 0, NULL);
     struct reason why;
-    bool does = rule_fits(&written, object, &why);
+    bool does = rule_fits(&written, NULL, object, &why);
 
     json_decref(object);
     return does;

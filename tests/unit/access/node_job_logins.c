@@ -8,6 +8,8 @@
 #include "node/access/issuers/check.h"
 #include "node/access/issuers/jwk.h"
 #include "node/access/issuers/keys.h"
+#include "node/access/issuers/preset.h"
+#include "node/access/issuers/rules.h"
 #include "node/access/job_key.h"
 #include "node/access/job_login.h"
 #include "node/access/logins.h"
@@ -15,7 +17,9 @@
 #include "promotion/evidence/signature.h"
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/access/trust.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/access_fixture.h"
+#include "tests/lib/promotion_fixture.h"
 #include "tests/lib/small_server.h"
 
 #include <inttypes.h>
@@ -332,8 +336,9 @@ static void test_job__belongs_to_the_person_whom_its_own_issuer_names(void **sta
     static const struct {
         const char *claims, *job;
     } rows[] = {
-        {"{'actor':'uma','sha':'0af3'}", "{'issuer':'ci','commit':'0af3','person':'uma'}"},
-        {"{'actor':'vic'}", "{'issuer':'ci'}"},
+        {"{'actor':'uma','sha':'0af3'}",
+         "{'issuer':'ci','commit':'0af3','person':'uma','starter_id':'uma'}"},
+        {"{'actor':'vic'}", "{'issuer':'ci','starter_id':'vic'}"},
         {"{'sub':'uma'}", "{'issuer':'ci'}"},
     };
     const struct trust_rule rule = {.issuer = text_of("ci"), .person_claim = text_of("actor")};
@@ -356,6 +361,90 @@ static void test_job__belongs_to_the_person_whom_its_own_issuer_names(void **sta
         }
         json_decref(job);
         json_decref(expected);
+        json_decref(claims);
+    }
+}
+
+static void test_job__belongs_to_the_starter_whom_the_preset_finds(void **state)
+{
+    static const struct {
+        const char *preset, *claims, *person;
+    } rows[] = {
+        {"github", "{'actor_id':'uma','actor':'vic'}", "uma"},
+        {"gitlab", "{'user_id':'uma'}", "uma"},
+        {"circleci", "{'sub':'org/o/project/p/user/uma'}", "uma"},
+        {"circleci", "{'sub':'org/o/project/p/user/uma/vcs-origin/github.com/user/vic'}", "uma"},
+        {"circleci", "{'sub':'uma'}", ""},
+        {"buildkite", "{'sub':'uma'}", ""},
+    };
+    const struct trust_rule rule = {.issuer = text_of("ci")};
+    struct access_fixture *fixture = *state;
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        json_t *claims = access_json("%s", rows[i].claims), *job;
+        struct catalog_txn txn;
+        char settings[128];
+
+        snprintf(settings, sizeof settings, "{'url':'" FIXED "','preset':'%s'}", rows[i].preset);
+        access_put_provider(fixture, "ci", PROVIDER_ISSUER, settings);
+        access_put_person(fixture, "uma", "ci");
+        catalog_read(fixture->catalog.catalog, &txn);
+        job = job_of_claims(&txn, &rule, claims);
+        catalog_read_end(&txn);
+        if (!bytes_equal_string(json_member_bytes(job, "person"), rows[i].person)) {
+            fail_msg("%s", rows[i].claims);
+        }
+        json_decref(job);
+        json_decref(claims);
+    }
+}
+
+/* Members of 0.11 could not read the job's commands. */
+static void test_job__has_no_starter_id_below_level_12(void **)
+{
+    const struct trust_rule rule = {.issuer = text_of("ci"), .person_claim = text_of("actor")};
+    json_t *claims = access_json("{'actor':'uma'}"), *job;
+    struct catalog_fixture fixture;
+    struct catalog_txn txn;
+
+    shop_open_at(&fixture, LEVEL_11);
+    catalog_read(fixture.catalog, &txn);
+    job = job_of_claims(&txn, &rule, claims);
+    catalog_read_end(&txn);
+    assert_null(json_object_get(job, "starter_id"));
+    json_decref(job);
+    json_decref(claims);
+    fixture_end(&fixture);
+}
+
+static void test_rule__admits_an_event_of_outsiders_only_by_naming_it(void **)
+{
+    static const struct {
+        const char *preset, *rule, *claims;
+        bool fits;
+    } rows[] = {
+        {"github", "{\"id\":\"1\"}", "'event_name':'push'", true},
+        {"github", "{\"id\":\"1\"}", "'event_name':'pull_request_target'", false},
+        {"github", "{\"id\":\"1\"}", "'event_name':'workflow_run'", false},
+        {"github", "{\"id\":\"1\"}", "'event_name':'a_future_event'", false},
+        {"github", "{\"event_name\":\"issues\"}", "'event_name':'issues'", true},
+        {"github", "{\"event_name\":\"issues\"}", "'event_name':'fork'", false},
+        {"gitlab", "{\"id\":\"1\"}", "'pipeline_source':'schedule'", true},
+        {"gitlab", "{\"id\":\"1\"}", "'pipeline_source':'merge_request_event'", false},
+        {"gitlab", "{\"id\":\"1\"}", "'pipeline_source':'container_registry_push'", true},
+        {"gitlab", "{\"id\":\"1\"}", "'pipeline_source':'duo_workflow'", false},
+        {"none", "{\"id\":\"1\"}", "'event_name':'pull_request_target'", true},
+    };
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        const struct trust_rule rule = {.claims = text_of(rows[i].rule)};
+        json_t *claims = access_json("{'id':'1',%s}", rows[i].claims);
+        struct reason why;
+
+        if (rule_fits(&rule, issuer_preset(text_of(rows[i].preset)), claims, &why) !=
+            rows[i].fits) {
+            fail_msg("%s for %s", rows[i].claims, rows[i].rule);
+        }
         json_decref(claims);
     }
 }
@@ -639,6 +728,9 @@ int main(void)
         ACCESS_TEST(test_keys__the_outage_of_one_issuer_is_reported_and_leaves_the_other),
         ACCESS_TEST(test_keys__are_refreshed_by_the_leader_alone),
         ACCESS_TEST(test_job__belongs_to_the_person_whom_its_own_issuer_names),
+        ACCESS_TEST(test_job__belongs_to_the_starter_whom_the_preset_finds),
+        cmocka_unit_test(test_job__has_no_starter_id_below_level_12),
+        cmocka_unit_test(test_rule__admits_an_event_of_outsiders_only_by_naming_it),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,7 +27,7 @@ static const char verbs_that_change[] =
     ",create,update,delete,run,apply,import,restore,rename,expire,approve,reject,cancel,override,"
     "rollback,freeze,unfreeze,block,unblock,quarantine,unquarantine,link,unlink,grant,revoke,deny,"
     "rotate,forget,refresh,resend,init,join,move,recover,transfer-leader,sync,prune,take-over,"
-    "switch-over,prepare,repair,withdraw,";
+    "switch-over,prepare,repair,withdraw,reinstate,";
 static const char nouns_of_settings[] =
     ",user,group,robot,directory,issuer,trust,remote,mirror,virtual,retention,quota,cache,"
     "replication,webhook,";

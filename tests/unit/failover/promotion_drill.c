@@ -325,6 +325,19 @@ static const char *attempt_rollback(struct catalog_fixture *fixture, const char 
     return result.code;
 }
 
+/* As shop_gate(), in a stage that lists the gate for rollbacks. */
+static void guard_rollbacks_too(struct catalog_fixture *fixture, const char *gate)
+{
+    char document[1024];
+
+    snprintf(document, sizeof document,
+             "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
+             "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
+             "\"from\":\"dev\",\"gates\":[{\"id\":\"g\",%s}],\"rollback\":{\"gates\":[\"g\"]}}]}",
+             gate);
+    assert_int_equal(shop_pipeline(fixture, "shop", document), OK);
+}
+
 static void test_gates__that_a_take_over_closes_still_allow_a_rollback(void **)
 {
     /* The cluster has two nodes, an empty standby site, and only a drill of another cluster. */
@@ -355,7 +368,7 @@ static void test_gates__that_a_take_over_closes_still_allow_a_rollback(void **)
         make_key(&fixture, key);
         assert_int_equal(record(&fixture, "a", key, ELSEWHERE(true)), OK);
         assert_int_equal(site_create(&fixture, "dr", 0), OK);
-        assert_int_equal(shop_gate(&fixture, rows[i].gate), OK);
+        guard_rollbacks_too(&fixture, rows[i].gate);
         push(&fixture, "next");
         assert_string_equal(attempt(&fixture, "2"), rows[i].promotion);
         assert_string_equal(attempt_rollback(&fixture, "3"), rows[i].rollback);
@@ -397,8 +410,8 @@ static void test_gate_drill__judges_each_kind_by_its_own_steps(void **state)
     static const struct {
         const char *gate, *code, *named;
     } rows[] = {
-        {OF_KINDS("'handover'", "100ms"), "", "handover"},
-        {OF_KINDS("'handover','pause'", "101ms"), "", "pause"},
+        {OF_KINDS("'handover'", "100ms"), "", "drill handover within"},
+        {OF_KINDS("'handover','pause'", "101ms"), "", "drills handover and pause within"},
         {OF_KINDS("'handover','pause'", "100ms"), "DRILL_TOO_SLOW", "pause"},
         {OF_KINDS("'pause','handover'", "100ms"), "DRILL_TOO_SLOW", "pause"},
         {OF_KINDS("'pause','partition'", "100ms"), "DRILL_TOO_SLOW", "pause"},

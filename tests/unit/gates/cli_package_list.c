@@ -1,7 +1,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "cli/scans/package_list.h"
-#include "promotion/evidence/scan_result.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>
@@ -142,7 +141,7 @@ static void add_package(json_t *list, const char *url, const char *group, json_t
         json_pack("{ss ss* so ss}", "purl", url, "group", group, "name", name, "version", "1"));
 }
 
-static void test_package_list_installed__names_each_once_and_tells_a_cut(void **)
+static void test_package_list_installed__names_each_once_and_cuts_nothing(void **)
 {
     json_t *list = read_list(LIST(SYSTEM("a", "debian") "," NO_URL));
     char *text;
@@ -152,16 +151,15 @@ static void test_package_list_installed__names_each_once_and_tells_a_cut(void **
     add_package(list, "pkg:maven/a", "org.apache", json_string("log\t4j\n"));
     add_package(list, "pkg:deb/debian/libssl3", NULL, json_string("libssl3"));
     text = package_list_installed(list);
-    assert_string_equal(text, "libssl3\t1\nzlib\t\n@babel/core\t1\norg.apache:log?4j?\t1\n");
+    assert_string_equal(text, "zlib\t\n@babel/core\t1\norg.apache:log?4j?\t1\nlibssl3\t1\n");
     free(text);
     for (int i = 0; i < 2000; i++) {
         add_package(list, "pkg:npm/a", NULL, json_sprintf("%0100d", i));
     }
     add_package(list, "pkg:rpm/redhat/bash", NULL, json_string("bash"));
     text = package_list_installed(list);
-    assert_in_range(strlen(text), SCAN_INSTALLED_MAX - 200, SCAN_INSTALLED_MAX);
-    assert_non_null(strstr(text, "\nbash\t1\n"));
-    assert_true(bytes_ends_with(bytes_of_string(text), BYTES_LITERAL("\n" SCAN_INSTALLED_CUT)));
+    assert_true(strlen(text) > 2000 * 100);
+    assert_true(bytes_ends_with(bytes_of_string(text), BYTES_LITERAL("1999\t1\nbash\t1\n")));
     free(text);
     json_decref(list);
 }
@@ -172,7 +170,7 @@ int main(void)
         cmocka_unit_test(test_package_list_read__keeps_what_a_match_reads),
         cmocka_unit_test(test_package_list_summarize__tells_unknown_systems),
         cmocka_unit_test(test_package_list_probe__is_one_for_images_of_a_system),
-        cmocka_unit_test(test_package_list_installed__names_each_once_and_tells_a_cut),
+        cmocka_unit_test(test_package_list_installed__names_each_once_and_cuts_nothing),
         cmocka_unit_test(test_package_list_unpack__gives_all_or_an_error),
     };
 

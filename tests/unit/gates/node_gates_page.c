@@ -35,6 +35,15 @@ static void expect_setting(struct bytes section, const char *type, const char *n
     }
 }
 
+/* The gates about evidence share a table of settings. */
+static bool is_shared(const struct buffer *page, const struct gate_kind *kind, const char *name)
+{
+    char row[80];
+
+    snprintf(row, sizeof row, "\n| `%s` |", name);
+    return kind->is_about_evidence && manual_has(manual_section(page, "\n## Evidence\n"), row);
+}
+
 static void expect_section(const struct buffer *page, const struct gate_kind *kind)
 {
     char heading[80], example[80];
@@ -52,7 +61,7 @@ static void expect_section(const struct buffer *page, const struct gate_kind *ki
     for (const struct form_field *field = form_gate_fields; field->name != NULL; field++) {
         const struct form_field *inner = field->fields != form_gate_fields ? field->fields : NULL;
 
-        if (!is_among(kind->members, field)) {
+        if (!is_among(kind->members, field) || is_shared(page, kind, field->name)) {
             continue;
         }
         expect_setting(section, kind->name, field->name);
@@ -73,16 +82,16 @@ static void test_gates_page__has_a_section_for_each_type(void **)
     buffer_release(&page);
 }
 
-static void test_gates_page__lists_those_that_rollbacks_skip(void **)
+static void test_gates_page__lists_those_that_syncs_skip(void **)
 {
     struct buffer page;
     struct bytes skipped;
 
     manual_read(PAGE, &page);
-    skipped = manual_section(&page, "\n## Gates that rollbacks skip\n");
+    skipped = manual_section(&page, "\nA [sync](");
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (manual_names(skipped, kinds[i]->name) != kinds[i]->is_about_newness) {
-            fail_msg(PAGE ": wrong about whether rollbacks skip %s", kinds[i]->name);
+            fail_msg(PAGE ": wrong about whether syncs skip %s", kinds[i]->name);
         }
     }
     buffer_release(&page);
@@ -92,7 +101,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_gates_page__has_a_section_for_each_type),
-        cmocka_unit_test(test_gates_page__lists_those_that_rollbacks_skip),
+        cmocka_unit_test(test_gates_page__lists_those_that_syncs_skip),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/pulls.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "tests/lib/old_commands.h"
 #include "tests/lib/registry_scan_fixture.h"
@@ -84,20 +85,30 @@ static const char *reason_of(const struct digest *digest)
     return entry != NULL ? scan_reason_name(entry->reason) : "none";
 }
 
-static void finish(struct digest digest)
+static void hand_in(struct digest digest, bool is_former)
 {
     static const uint64_t holders[] = {1, 2};
     const struct claim claim = {holders, 2, fixture->time_ms, BYTES_NONE};
+    const struct scan_blob list = {digest_of_text("list"), 4, 0, claim};
+    const struct scan_blob report = {digest_of_text("report"), 6, 0, claim};
     struct kept_result result = {.tool_version = text_of(version),
                                  .database_ms = database_ms,
-                                 .details = text_of(records_gaps ? "{\"incomplete\":[]}" : "{}"),
                                  .fingerprint = text_of("clean"),
-                                 .package_list = digest_of_text("list")};
+                                 .package_list = list.digest};
+    char summary[100];
 
+    snprintf(summary, sizeof summary, "{%s%s\"scanner\":\"trivy\"}",
+             records_gaps ? "\"incomplete\":[]," : "", is_former ? "" : "\"report\":\"sha256:0\",");
+    result.details = text_of(summary);
     now();
-    APPLY(command_scan_list, &view.scanner, &digest, &result.package_list, 4, 0, &claim);
-    APPLY(command_scan_result, &view.scanner, &digest, &result);
+    APPLY(command_scan_list, &view.scanner, &digest, &list);
+    APPLY(command_scan_stored, &view.scanner, &digest, &result, &report, BYTES_NONE);
     scan_scheduler_done(now(), &digest);
+}
+
+static void finish(struct digest digest)
+{
+    hand_in(digest, false);
 }
 
 static void lease(const char *repository, const struct digest *digest)
@@ -120,15 +131,25 @@ static void want(const struct digest *digest, uint64_t since_ms, uint64_t databa
     scan_scheduler_end_unwanted(&view);
 }
 
-static int set_up(void **state)
+static int set_up_at(void **state, unsigned level)
 {
-    shop_setup(state);
-    fixture = *state;
+    *state = fixture = memory_zero(sizeof *fixture);
+    shop_open_at(fixture, level);
     scanner_cover(fixture, "**");
     database_ms = 1000;
     version = "1";
     records_gaps = false;
     return 0;
+}
+
+static int set_up(void **state)
+{
+    return set_up_at(state, SHOP_LEVEL_OWN);
+}
+
+static int set_up_before_upgrade(void **state)
+{
+    return set_up_at(state, LEVEL_11);
 }
 
 static int tear_down(void **state)
@@ -444,6 +465,46 @@ static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **)
     assert_next("a", &last);
 }
 
+static uint64_t upgrades(void)
+{
+    scan_scheduler_survey(now(), 100);
+    settle();
+    return scan_scheduler_totals(scheduler, fixture->time_ms).upgrades;
+}
+
+static void test_upgrade__matches_every_former_result_again_those_in_use_first(void **)
+{
+    struct digest unused = runnable_image(fixture, OTHER, "unused", NULL);
+    struct digest leased = runnable_image(fixture, OTHER, "leased", NULL);
+    struct digest broken = runnable_image(fixture, OTHER, "broken", NULL);
+    const struct scan_failure failure = {.cause = text_of("no room"), .database_ms = database_ms};
+
+    lease(OTHER, &leased);
+    hand_in(unused, true);
+    hand_in(leased, true);
+    hand_in(broken, true);
+    APPLY(command_scan_failure, &now()->scanner, &broken, &failure);
+    assert_int_equal(take("a"), 0);
+    assert_int_equal(upgrades(), 0);
+
+    shop_announce(fixture, 1, LEVEL_12);
+    shop_announce(fixture, 2, LEVEL_12);
+    assert_int_equal(upgrades(), 3);
+    assert_string_equal(reason_of(&unused), "old");
+    assert_next("a", &leased);
+    assert_int_equal(jobs[0].fingerprint.size, 0);
+    assert_int_not_equal(jobs[0].package_list.algorithm, 0);
+    finish(leased);
+    assert_int_equal(upgrades(), 2);
+    assert_int_equal(take("a"), 2);
+    finish(unused);
+    APPLY(command_scan_failure, &now()->scanner, &broken, &failure);
+    scan_scheduler_done(now(), &broken);
+    assert_int_equal(take("a"), 0);
+    assert_int_equal(upgrades(), 0);
+    assert_string_equal(reason_of(&broken), "failed");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -463,6 +524,9 @@ int main(void)
         TEST(test_job__is_checked_against_the_catalog),
         TEST(test_database__that_comes_during_a_scan_is_not_missed),
         TEST(test_survey__has_small_steps_bounded_memory_and_goes_round),
+        cmocka_unit_test_setup_teardown(
+            test_upgrade__matches_every_former_result_again_those_in_use_first,
+            set_up_before_upgrade, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

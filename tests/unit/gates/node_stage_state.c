@@ -6,22 +6,23 @@
 #include "base/json.h"
 #include "node/api/lists/stage_state_image.h"
 #include "promotion/evaluation/regate.h"
-#include "promotion/evidence/scan_blobs.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/scans/exceptions.h"
 #include "tests/lib/registry_scan_fixture.h"
+#include "tests/lib/report_fixture.h"
 
 #define PROD        "prod/shop/web"
 #define LIMIT       GATE("vulnerabilities", ",\"max\":{\"high\":0}")
+#define VULN        "https://cosign.sigstore.dev/attestation/vuln/v1"
 #define TEST_EXCEPT ((enum command_kind)900)
 
-static json_t *blob; /* The findings of the image; NULL: they cannot be read. */
+static struct scan_report *report; /* The image's; NULL: it cannot be read. */
 
-static const json_t *read_blob(struct scan_source *, const struct digest *)
+static const struct scan_report *give_report(struct scan_source *, const struct scan_stored *)
 {
-    return blob;
+    return report;
 }
 
 static void except_apply(const struct command_context *context, struct unpacker *body,
@@ -69,13 +70,12 @@ static struct digest release(struct catalog_fixture *fixture, const char *gate, 
 static struct image_state state_of(struct catalog_fixture *fixture, const struct digest *image,
                                    const char *details, uint64_t later_ms)
 {
-    struct scan_source source = {.findings = read_blob};
+    struct scan_source source = {.report = give_report};
     struct pipeline *pipeline = NULL;
     struct image_state state;
     struct catalog_txn txn;
 
-    blob = NULL;
-    assert_true(details == NULL || scan_findings_parse(text_of(details), &blob) == OK);
+    report = details != NULL ? report_open(fixture, details) : NULL;
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(policy_load(&txn, text_of("shop"), &pipeline, NULL), OK);
     image_state_find(&(struct image_question){{&txn, pipeline_stage(pipeline, text_of("prod")),
@@ -86,7 +86,7 @@ static struct image_state state_of(struct catalog_fixture *fixture, const struct
                      &state);
     pipeline_release(pipeline);
     catalog_read_end(&txn);
-    json_decref(blob);
+    scan_report_close(report);
     return state;
 }
 
@@ -130,6 +130,28 @@ static void test_unreadable_findings__are_unknown_and_not_cached(void **state)
     assert_state(state_of(fixture, &image, details, 0), REGATE_FAIL, "");
 }
 
+static void test_attached_report__is_listed_and_judged_like_a_result(void **state)
+{
+    static const char details[] = HIGH("\"CVE-1 libssl1\"");
+    struct catalog_fixture *fixture = *state;
+    struct digest image;
+    struct image_state found;
+
+    guard(fixture, "");
+    image = runnable_image(fixture, "dev/shop/web", "web", "1.0");
+    attach(fixture, "report", &image, "ci", VULN, details);
+    assert_int_equal(shop_create(fixture, "A", "prod", "dev/shop/web", "1.0").status, OK);
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+    guard(fixture, LIMIT);
+    found = state_of(fixture, &image, NULL, 0);
+    assert_string_equal(found.unknown, "unreadable");
+    assert_int_equal(found.result, REGATE_UNKNOWN);
+    image_state_release(&found);
+    assert_state(state_of(fixture, &image, details, 0), REGATE_FAIL, "");
+    add_exception(fixture);
+    assert_state(state_of(fixture, &image, details, 0), REGATE_PASS, "not reachable");
+}
+
 static void test_any__is_unknown_if_approvals_could_pass_it(void **state)
 {
     static const char details[] = HIGH("\"CVE-3 libssl3\"");
@@ -167,6 +189,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_exception__is_marked_and_passes_until_it_expires),
         SHOP_TEST(test_unreadable_findings__are_unknown_and_not_cached),
+        SHOP_TEST(test_attached_report__is_listed_and_judged_like_a_result),
         SHOP_TEST(test_any__is_unknown_if_approvals_could_pass_it),
         SHOP_TEST(test_result__is_unknown_when_its_database_is_old),
     };

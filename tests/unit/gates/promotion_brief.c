@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "promotion/evaluation/evaluate.h"
+#include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
@@ -135,11 +136,16 @@ static void test_brief__differs_with_the_result_and_the_code(void **)
 
 static void test_brief__has_the_findings_but_not_the_image(void **)
 {
-    json_t *view = brief_of((struct gate_outcome){.result = GATE_FAIL,
-                                                  .code = "VULNERABILITY_DENIED",
-                                                  .text = "dev/shop/web: CVE-2026-1111 is denied",
-                                                  .finding_at = strlen("dev/shop/web: ")});
-    const char *text = json_string_value(json_object_get(view, "short"));
+    struct gate_outcome outcome = {};
+    json_t *view;
+    const char *text;
+
+    gate_fail(
+        &outcome, "VULNERABILITY_DENIED",
+        MESSAGE(SAY_FINDING, "dev/shop/web", MESSAGE(SAY_VULNERABILITY_DENIED, "CVE-2026-1111")),
+        MESSAGE(FIX_VULNERABILITY_DENIED));
+    view = brief_of(outcome);
+    text = json_string_value(json_object_get(view, "short"));
 
     assert_non_null(strstr(text, "CVE-2026-1111"));
     assert_null(strstr(text, "shop/"));
@@ -149,10 +155,13 @@ static void test_brief__has_the_findings_but_not_the_image(void **)
 
 static void test_brief__has_the_cause_of_a_freeze_without_its_count(void **)
 {
-    json_t *view = brief_of((struct gate_outcome){.result = GATE_FAIL,
-                                                  .code = "FROZEN",
-                                                  .text = "an incident; 1 of 2 exemptions",
-                                                  .tally_at = strlen("an incident")});
+    struct gate_outcome outcome = {.result = GATE_FAIL, .code = "FROZEN"};
+    json_t *view;
+
+    gate_say(&outcome, MESSAGE(SAY_QUOTE, "an incident"));
+    outcome.tally_at = strlen(outcome.text);
+    gate_say_more(&outcome, MESSAGE(SAY_EXEMPTION_BEGUN, 1, 2));
+    view = brief_of(outcome);
 
     assert_non_null(json_object_get(view, "cause"));
     assert_string_equal(json_string_value(json_object_get(view, "cause")), "an incident");

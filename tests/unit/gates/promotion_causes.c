@@ -3,6 +3,7 @@
 #include "promotion/evidence/facts.h"
 #include "promotion/evidence/refusal.h"
 #include "promotion/record/signed_results.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/gate_query.h"
 
@@ -240,6 +241,22 @@ static void test_stale_root__blocks_what_its_statements_may_replace(void **)
     expect_rows(&below, 1, LEVEL_10);
 }
 
+static void test_stale_root__the_report_of_an_index_does_not_answer_for_it(void **)
+{
+#define ONE_REPORT "'type':'vulnerabilities','max':{'high':0},'allPlatforms':false,'signers':['ci']"
+#define CLEAN      SIGNED("ci", VULNS), .details = "{'scanner':'trivy','vulnerabilities':{}}"
+    static const struct row rows[] = {
+        {"of an image",
+         ONE_REPORT,
+         "SCAN_MISSING",
+         REFUSAL_STALE_ROOT,
+         {{LAST, {STALE(VULNS)}}, {INDEX, {CLEAN}}}},
+        {"without it", ONE_REPORT, "", NULL, {{INDEX, {CLEAN}}}},
+    };
+
+    expect_rows(rows, sizeof rows / sizeof rows[0], LEVEL_12);
+}
+
 static void test_cause__does_not_hide_evidence_against_an_image(void **)
 {
     static const struct row row = {"a denied image",
@@ -282,6 +299,7 @@ int main(void)
         cmocka_unit_test(test_cause__is_the_most_relevant),
         cmocka_unit_test(test_cause__never_makes_a_gate_more_lenient),
         cmocka_unit_test(test_stale_root__blocks_what_its_statements_may_replace),
+        cmocka_unit_test(test_stale_root__the_report_of_an_index_does_not_answer_for_it),
         cmocka_unit_test(test_cause__does_not_hide_evidence_against_an_image),
         cmocka_unit_test(test_cause__is_that_of_earlier_versions_below_level_11),
     };

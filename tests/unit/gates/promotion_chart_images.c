@@ -2,6 +2,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "promotion/evaluation/evidence_record.h"
+#include "promotion/evidence/evidence.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/presence.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -263,7 +264,7 @@ static void test_chart_images__waits_for_a_withdrawn_image_unless_it_returns(voi
     query_withdraw(fixture, "prod", &image);
     outcome = query_decide(fixture, only_chart);
     query_expect("withdrawn", outcome, GATE_PENDING, MISSING);
-    query_expect_named(outcome.text, presence_describe(PRESENCE_WITHDRAWN));
+    query_expect_named(outcome.text, "was withdrawn in stage");
     (void)PUSH("web", .tag = "1.1");
     query_expect_code("it returns with another tag",
                       query_decide(fixture, (struct query){{CHART ":1.0", QUERY_WEB ":1.1"}}), "");
@@ -296,7 +297,7 @@ static void record_subcharts(struct catalog_fixture *fixture, const struct diges
     char *json = quoted_text(description);
 
     command_subcharts_record(&command, &id, text_of("caisson"), text_of("shop"), chart,
-                             text_of(json));
+                             text_of(json), EVIDENCE_VERIFIER_REVISION);
     free(json);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }

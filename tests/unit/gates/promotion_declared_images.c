@@ -102,7 +102,8 @@ static void test_declared_images__stay_while_their_chart_is_in_the_stage(void **
 /* --- the limits of the search ----------------------------------------------------------------- */
 
 /* In these stories, only a chart can keep the image "a" of web. */
-#define REPLACED "=open, ^a/1.0.0, ^b/1.1.0"
+#define REPLACED  "=open, ^a/1.0.0, ^c/1.0.1, ^b/1.1.0"
+#define KEEPS_ONE ",\"tags\":{\"keepRevisions\":1}"
 
 /* A chart that declares the image, and has this many bytes of other annotations. */
 static void put_large_chart(struct story *story, const char *image, int padding)
@@ -153,7 +154,7 @@ static void test_declared_images__are_all_images_if_the_charts_are_too_large(voi
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct story *story = story_tell(NULL, REPLACED);
+        struct story *story = story_tell(KEEPS_ONE, REPLACED);
 
         put_large_chart(story, rows[i].image, rows[i].padding);
         story_play(story, rows[i].tags);
@@ -168,7 +169,7 @@ static void test_declared_images__are_all_images_if_the_charts_are_too_large(voi
 #define SOAK_GATE  "{\"id\":\"soak\",\"type\":\"soak\",\"min\":\"1h\"}"
 #define CHART_GATE "{\"id\":\"chart\",\"type\":\"chart-images\"}"
 #define ANY(gates) "{\"id\":\"any\",\"type\":\"any\",\"gates\":[" gates "]}"
-#define GATES(all) ",\"gates\":[" all "]"
+#define GATES(all) KEEPS_ONE ",\"gates\":[" all "]"
 
 /* Each of these repositories counts as 6: itself, and the tags up to the fifth. */
 static void fill_stage(struct catalog_fixture *fixture, unsigned n)
@@ -201,7 +202,7 @@ static void test_declared_images__are_all_images_of_a_large_stage_with_a_chart_g
         {"a part of the last gate", GATES(SIZE_GATE "," ANY(SOAK_GATE "," CHART_GATE)),
          KEEP_REASON_HOLD},
     };
-    struct story *story = story_tell(NULL, REPLACED);
+    struct story *story = story_tell(KEEPS_ONE, REPLACED);
 
     fill_stage(&story->fixture, 50000 / 6 + 1);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

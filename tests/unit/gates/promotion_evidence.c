@@ -320,9 +320,17 @@ static void test_attestation__each_of_two_scanners_is_a_fact(void **state)
     assert_int_equal(fixture->facts.n_facts, 2);
     facts = fixture->facts.facts;
     assert_non_null(memmem(facts[0].details.data, facts[0].details.size, "trivy", 5));
-    assert_null(memmem(facts[0].details.data, facts[0].details.size, "[\"CVE-1", 7));
     assert_non_null(memmem(facts[1].details.data, facts[1].details.size, "grype", 5));
-    assert_non_null(memmem(facts[1].details.data, facts[1].details.size, "[\"CVE-1", 7));
+    assert_int_equal(fixture->facts.n_reports, 2);
+    for (size_t i = 0; i < 2; i++) {
+        const struct evidence_report *report = &fixture->facts.reports[i];
+        char digest[DIGEST_TEXT_MAX];
+
+        digest_format(&report->digest, digest);
+        assert_non_null(
+            memmem(facts[i].details.data, facts[i].details.size, digest, strlen(digest)));
+        assert_int_equal(memmem(report->blob.data, report->blob.size, "CVE-1", 5) != NULL, i == 1);
+    }
     assert_false(digest_equal(&facts[0].statement, &facts[1].statement));
 }
 

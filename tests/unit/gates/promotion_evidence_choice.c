@@ -236,11 +236,15 @@ static void test_report__that_is_deleted_ends_only_with_a_newer_one_of_its_signe
     signer, EVIDENCE_VSA, "{'failed':true," AT(second) ",'verifier':'" verifier "'}"
 #define VSA "'type':'vsa'"
 
-static void test_vsa__a_failure_revokes_exactly_the_summaries_of_its_verifier(void **)
+static void test_vsa__a_failure_of_an_accepted_verifier_blocks(void **)
 {
     static const struct row rows[] = {
         {"one of two verifiers revokes",
          VSA,
+         "VSA_REVOKED",
+         {{VERIFIED("ci", "u", 1)}, {VERIFIED("scan", "v", 1)}, {REVOKED("ci", "u", 2)}}},
+        {"a verifier who is not listed revokes",
+         VSA ",'verifierIds':['v']",
          "",
          {{VERIFIED("ci", "u", 1)}, {VERIFIED("scan", "v", 1)}, {REVOKED("ci", "u", 2)}},
          "scan"},
@@ -384,7 +388,11 @@ static void test_gates__find_the_deciding_piece_among_others(void **)
 static void test_gates__read_each_detail_of_a_statement(void **)
 {
     static const struct row rows[] = {
-        {"warnings pass by default", TESTED, "", {{RESULT("'result':'WARNED'")}}},
+        {"warnings fail by default", TESTED, "TESTS_FAILED", {{RESULT("'result':'WARNED'")}}},
+        {"warnings are allowed",
+         TESTED ",'allowWarnings':true",
+         "",
+         {{RESULT("'result':'WARNED'")}}},
         {"warnings are not allowed",
          TESTED ",'allowWarnings':false",
          "TESTS_FAILED",
@@ -528,7 +536,9 @@ static void delete_reports(struct catalog_fixture *fixture, size_t n, size_t siz
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    snprintf(details, size + 1, "%-*s", (int)size, "{\"scanner\":\"t\",\"vulnerabilities\":{}}");
+    snprintf(details, size + 1, "%-*s", (int)size,
+             "{\"scanner\":\"t\",\"vulnerabilities\":{},\"report\":\"sha256:"
+             "0000000000000000000000000000000000000000000000000000000000000000\"}");
     snprintf(name, sizeof name, "reports %u", (unsigned)fixture->index);
     assert_int_equal(shop_attach(fixture, QUERY_WEB, name, &record.subject, &record.evidence), OK);
     for (size_t i = 0; i < n; i++) {
@@ -561,7 +571,7 @@ static void test_deleted_reports__pass_up_to_their_limits(void **)
     static const struct {
         size_t pieces, reports_in_each, size;
     } limits[] = {{FINDINGS_DETAILS_MAX / EVIDENCE_DETAILS_MAX - 1, 1, EVIDENCE_DETAILS_MAX},
-                  {FINDINGS_FACTS_MAX / EVIDENCE_SIGNATURES_MAX, EVIDENCE_SIGNATURES_MAX, 40}};
+                  {FINDINGS_FACTS_MAX / EVIDENCE_SIGNATURES_MAX, EVIDENCE_SIGNATURES_MAX, 128}};
 
     for (size_t i = 0; i < COUNT(limits); i++) {
         struct catalog_fixture catalog, *fixture = &catalog;
@@ -626,7 +636,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_failure__ends_only_with_a_newer_result_of_its_signer),
         cmocka_unit_test(test_report__that_is_deleted_ends_only_with_a_newer_one_of_its_signer),
-        cmocka_unit_test(test_vsa__a_failure_revokes_exactly_the_summaries_of_its_verifier),
+        cmocka_unit_test(test_vsa__a_failure_of_an_accepted_verifier_blocks),
         SHOP_TEST(test_failure__outlives_its_pipeline_and_its_key),
         cmocka_unit_test(test_failure__gets_the_advice_that_fits_its_fate),
         cmocka_unit_test(test_gates__find_the_deciding_piece_among_others),

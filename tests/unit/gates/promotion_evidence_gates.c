@@ -175,7 +175,9 @@ static struct digest summarize(struct catalog_fixture *fixture, const struct dig
 static void test_vsa__a_later_failure_of_the_same_verifier_revokes_it(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct digest image = push(fixture, GATE("vsa", ",\"signers\":[\"ci\"]")), failure;
+    struct digest image =
+                      push(fixture, GATE("vsa", ",\"signers\":[\"ci\"],\"verifierIds\":[\"v\"]")),
+                  failure;
     struct buffer command = fixture_command();
     struct command_id id;
 
@@ -195,6 +197,36 @@ static void test_vsa__a_later_failure_of_the_same_verifier_revokes_it(void **sta
     ASSERT_GATE(fixture, GATE_PASS, "");
 }
 
+static void test_vsa__each_verifier_counts_until_its_own_failure(void **)
+{
+    static const char *const signers[] = {"ci", "scan"};
+    static const char *const failures[] = {FAILED("30", "v"), FAILED("30", "w")};
+
+    for (size_t i = 0; i < 4; i++) {
+        const unsigned level = i < 2 ? LEVEL_11 : LEVEL_12;
+        const size_t bad = i % 2;
+        struct catalog_fixture fixture;
+        struct digest image;
+
+        shop_open_at(&fixture, level);
+        image = push(&fixture, GATE("vsa", ",\"min\":2"));
+        fixture.time_ms += HOUR_MS;
+        (void)summarize(&fixture, &image, signers[0], PASSED("20", "v"));
+        (void)summarize(&fixture, &image, signers[1], PASSED("20", "w"));
+        ASSERT_GATE(&fixture, GATE_PASS, "");
+        (void)summarize(&fixture, &image, signers[bad], failures[bad]);
+        ASSERT_GATE(&fixture, GATE_FAIL, "VSA_REVOKED");
+        guard(&fixture, GATE("vsa", ""));
+        if (level == LEVEL_11) {
+            ASSERT_GATE(&fixture, GATE_PASS, "");
+            assert_int_equal(strstr(evidence_ask(&fixture, "g").text, "scan") != NULL, bad == 0);
+        } else { /* Another verifier no longer outweighs a failure. */
+            ASSERT_GATE(&fixture, GATE_FAIL, "VSA_REVOKED");
+        }
+        fixture_release(&fixture);
+    }
+}
+
 static void test_vsa__a_failure_passes_no_gate_and_is_read_again_after_an_upgrade(void **state)
 {
     struct catalog_fixture *fixture = *state;
@@ -208,7 +240,7 @@ static void test_vsa__a_failure_passes_no_gate_and_is_read_again_after_an_upgrad
 
     ASSERT_GATE(fixture, GATE_PENDING, "EVIDENCE_UNVERIFIED");
     assert_int_equal(evidence_record(fixture, &image, &failure, &trust, &found), OK);
-    ASSERT_GATE(fixture, GATE_FAIL, "VSA_MISSING");
+    ASSERT_GATE(fixture, GATE_FAIL, "VSA_REVOKED");
     guard(fixture, GATE("attestation", ",\"predicateType\":\"" EVIDENCE_VSA "\""));
     ASSERT_GATE(fixture, GATE_FAIL, "ATTESTATION_MISSING");
 }
@@ -256,7 +288,8 @@ static void test_sbom__denies_licences_and_packages(void **state)
 static void test_test_result__a_later_failure_counts(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct digest image = push(fixture, GATE("test-result", ",\"signers\":[\"ci\"]"));
+    struct digest image =
+        push(fixture, GATE("test-result", ",\"signers\":[\"ci\"],\"allowWarnings\":true"));
 
     ASSERT_GATE(fixture, GATE_FAIL, "TEST_RESULT_MISSING");
     attach(fixture, "good", &image, "ci", TESTS, "{\"result\":\"WARNED\",\"failedTests\":[]}");
@@ -486,6 +519,7 @@ int main(void)
         cmocka_unit_test(test_provenance__says_which_build_context_gives_a_source),
         SHOP_TEST(test_vsa__asks_for_levels),
         SHOP_TEST(test_vsa__a_later_failure_of_the_same_verifier_revokes_it),
+        cmocka_unit_test(test_vsa__each_verifier_counts_until_its_own_failure),
         SHOP_TEST(test_vsa__a_failure_passes_no_gate_and_is_read_again_after_an_upgrade),
         SHOP_TEST(test_sbom__denies_licences_and_packages),
         SHOP_TEST(test_test_result__a_later_failure_counts),

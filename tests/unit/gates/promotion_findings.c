@@ -3,17 +3,19 @@
 #include "base/error.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/evaluation/evidence_wanted.h"
-#include "promotion/evaluation/regate.h"
 #include "promotion/gates/gates.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/grace.h"
 #include "store/catalog/repositories/manifest_commands.h"
+#include "store/catalog/scans/scan_blob.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fuzz.h"
 #include "tests/lib/finding_fixture.h"
+#include "tests/lib/outcome_words.h"
 
 /* Findings about evidence: what is recorded, what counts, and the gate that asks for signatures. */
 
@@ -131,6 +133,7 @@ static size_t count_wanted(struct catalog_fixture *fixture, const char *name)
 
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
+    evaluation_to_words(&txn, &promotion, &evaluation);
     evidence_wanted_find(&txn, &promotion, &evaluation, fixture->time_ms, &wanted);
     n = wanted.n;
     evidence_wanted_release(&wanted);
@@ -160,18 +163,15 @@ static void test_findings__are_wanted_once_and_forgotten_after_a_month(void **st
 
 static bool is_due(struct catalog_fixture *fixture, const struct digest *digest)
 {
-    const struct stage stage = {.trust = evidence_trust(fixture)};
-    struct evidence_wanted wanted;
+    const struct digest trust = evidence_trust(fixture);
+    struct evidence_wanted wanted = {};
     struct catalog_txn txn;
-    const struct regate image = {.txn = &txn,
-                                 .stage = &stage,
-                                 .repository = BYTES_LITERAL("dev/shop/web"),
-                                 .digest = digest,
-                                 .now_ms = fixture->time_ms};
     bool has_one;
 
     catalog_read(fixture->catalog, &txn);
-    has_one = evidence_wanted_find_due(&image, NULL, NULL, &wanted);
+    evidence_wanted_add_due(&txn, text_of("dev/shop/web"), digest, &trust, fixture->time_ms,
+                            &wanted);
+    has_one = wanted.n > 0;
     evidence_wanted_release(&wanted);
     catalog_read_end(&txn);
     return has_one;
@@ -211,6 +211,61 @@ static void test_findings__that_are_old_go_with_new_ones(void **state)
     assert_int_equal(table_count(&txn, TABLE_EVIDENCE_AGES), 1);
     assert_int_equal(table_count(&txn, TABLE_EVIDENCE), 2); /* With the verifier's revision. */
     catalog_read_end(&txn);
+}
+
+/* Record a finding without facts that keeps the report with this content. */
+static struct digest record_report(struct catalog_fixture *fixture, const struct digest *image,
+                                   const struct digest *evidence, const char *content)
+{
+    static const uint64_t holders[] = {1, 2};
+    const struct scan_blob blob = {.digest = digest_of_text(content),
+                                   .size = strlen(content),
+                                   .claim = {holders, 2, fixture->time_ms, BYTES_NONE}};
+    struct command_id id = fixture_id(fixture);
+    struct buffer command = fixture_command();
+
+    command_evidence_record(&command, &id, text_of("caisson"),
+                            &(struct finding_record){.pipeline = text_of("shop"),
+                                                     .trust = evidence_trust(fixture),
+                                                     .subject = *image,
+                                                     .evidence = *evidence,
+                                                     .found = &(struct evidence_facts){},
+                                                     .reports = &blob,
+                                                     .n_reports = 1});
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    return blob.digest;
+}
+
+static uint64_t count_uses(struct catalog_fixture *fixture, const struct digest *digest)
+{
+    struct catalog_txn txn;
+    uint64_t n;
+
+    catalog_read(fixture->catalog, &txn);
+    n = catalog_lasting_uses(&txn, digest);
+    catalog_read_end(&txn);
+    return n;
+}
+
+static void test_findings__keep_their_reports_until_they_are_replaced_or_forgotten(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = fixture_image(fixture, "dev/shop/web", "web", "1.0");
+    struct digest one, two, first, second;
+
+    assert_int_equal(evidence_guard(fixture, KEYS, SIGNED), OK);
+    assert_int_equal(shop_attach(fixture, "dev/shop/web", "one", &image, &one), OK);
+    assert_int_equal(shop_attach(fixture, "dev/shop/web", "two", &image, &two), OK);
+    first = record_report(fixture, &image, &one, "first");
+    (void)record_report(fixture, &image, &one, "first");
+    (void)record_report(fixture, &image, &two, "first");
+    assert_int_equal(count_uses(fixture, &first), 2);
+    second = record_report(fixture, &image, &two, "second");
+    assert_int_equal(count_uses(fixture, &first), 1);
+    fixture->time_ms += FINDING_KEPT_MS + 1000;
+    (void)record_report(fixture, &image, &two, "second");
+    assert_int_equal(count_uses(fixture, &first), 0);
+    assert_int_equal(count_uses(fixture, &second), 1);
 }
 
 /* Members must come to the same state and the same answer, whatever a record holds. */
@@ -314,6 +369,7 @@ int main(void)
         SHOP_TEST(test_findings__are_wanted_once_and_forgotten_after_a_month),
         SHOP_TEST(test_findings__of_a_stage_are_renewed_before_they_expire),
         SHOP_TEST(test_findings__that_are_old_go_with_new_ones),
+        SHOP_TEST(test_findings__keep_their_reports_until_they_are_replaced_or_forgotten),
         SHOP_TEST(test_findings__apply_is_the_same_everywhere),
         SHOP_TEST(test_pipeline__refuses_gates_whose_signers_it_does_not_know),
     };

@@ -6,6 +6,8 @@
 #include "promotion/gates/scope.h"
 #include "promotion/record/image_walk.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/replay.h"
+#include "tests/lib/gate_fixture.h"
 #include "tests/lib/gate_query.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
@@ -153,6 +155,8 @@ static void test_gates__refuse_an_index_that_they_cannot_read_to_its_end(void **
         {"'type':'size','maxImage':'1MB'", "IMAGE_INCOMPLETE"},
         {"'type':'shape','maxLayers':1", "IMAGE_INCOMPLETE"},
         {"'type':'signature'", "IMAGE_INCOMPLETE"},
+        {"'type':'status','contexts':[{'name':'a','reporter':'eve'},{'name':'b','reporter':'eve'}]",
+         "IMAGE_INCOMPLETE"},
         {"'type':'base-image','bases':['base/debian']", "BASE_UNKNOWN"},
     };
     struct catalog_fixture *fixture = *state;
@@ -167,6 +171,10 @@ static void test_gates__refuse_an_index_that_they_cannot_read_to_its_end(void **
     query_guard(fixture, "'type':'signature'");
     (void)query_attach(fixture, 0, &largest, (struct found){.signer = "ci"});
     (void)query_attach(fixture, 0, &too_large, (struct found){.signer = "ci"});
+    for (const char *const *check = (const char *[]){"a", "b", NULL}; *check != NULL; check++) {
+        shop_report_check(fixture, "eve", &largest, *check, STATUS_SUCCESS);
+        shop_report_check(fixture, "eve", &too_large, *check, STATUS_FAILURE);
+    }
     for (size_t i = 0; i < COUNT(rows); i++) {
         query_guard(fixture, rows[i][0]);
         query_expect_code(rows[i][0], query_web(fixture), "");
@@ -342,15 +350,38 @@ static void test_applies_to__lists_steps_only_for_its_kinds(void **state)
     query_guard(fixture, "'type':'status','contexts':[{'name':'e2e','reporter':'eve'}],"
                          "'appliesTo':['image']");
     for (size_t i = 0; i < COUNT(image_and_chart); i++) {
-        json_t *steps = json_array();
         struct query_plan plan;
+        json_t *steps;
 
         query_open(fixture, image_and_chart[i], &plan);
-        gate_list_steps(&plan.input, steps);
+        steps = gate_steps(&plan.txn, plan.input.stage, plan.input.gate, plan.input.promotion,
+                           plan.input.now_ms);
         query_close(&plan);
         assert_int_equal(json_array_size(steps), 1);
         query_expect_named(json_string_value(json_array_get(steps, 0)), QUERY_WEB);
         json_decref(steps);
+    }
+}
+
+static void test_failure__is_the_only_one_unless_there_are_more_steps(void **state)
+{
+    static const struct {
+        const char *gate;
+        bool is_only;
+    } rows[] = {
+        {DENY_TEAM, true},
+        {"'type':'annotations','require':{'owner':'*'}", false},
+        {"'type':'any','gates':[{'id':'a'," DENY_TEAM "},{'id':'b'," DENY_TEAM "}]", true},
+        {"'type':'status','contexts':[{'name':'e2e','reporter':'eve'}]", false},
+    };
+    struct catalog_fixture *fixture = *state;
+
+    PUSH("web", .tag = "1.0", .annotations = "{'team':'a'}");
+    PUSH("chart", CHART, "1.0", .config_type = ARTIFACT_CHART);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        query_guard(fixture, rows[i].gate);
+        assert_int_equal(query_decide(fixture, image_and_chart[0]).is_only_failure,
+                         rows[i].is_only);
     }
 }
 
@@ -421,8 +452,8 @@ static void test_texts__change_only_with_their_level(void **)
     };
 
     for (size_t i = 0; i < COUNT(rows); i++) {
-        const struct gate_outcome before = outcome_at(GATE_TEXTS_LEVEL - 1, rows[i][0]);
-        const struct gate_outcome after = outcome_at(GATE_TEXTS_LEVEL, rows[i][0]);
+        const struct gate_outcome before = outcome_at(LEVEL_3 - 1, rows[i][0]);
+        const struct gate_outcome after = outcome_at(LEVEL_3, rows[i][0]);
 
         query_expect_code(rows[i][0], before, rows[i][1]);
         query_expect_code(rows[i][0], after, rows[i][1]);
@@ -446,6 +477,7 @@ int main(void)
         SHOP_TEST(test_version__only_a_rollback_repeats_a_replaced_version),
         SHOP_TEST(test_applies_to__leaves_out_other_kinds_and_says_so),
         SHOP_TEST(test_applies_to__lists_steps_only_for_its_kinds),
+        SHOP_TEST(test_failure__is_the_only_one_unless_there_are_more_steps),
         SHOP_TEST(test_applies_to__only_a_gate_for_images_skips_parts_of_an_index),
         SHOP_TEST(test_checklist__takes_no_empty_answer),
         cmocka_unit_test(test_texts__change_only_with_their_level),

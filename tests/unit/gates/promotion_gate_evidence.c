@@ -536,7 +536,7 @@ static const struct row rows[] = {
      "\"scanner\":\"t\",\"dbTime\":\"2100-01-01T00:00:00Z\",\"vulnerabilities\":{}"},
     {"vulnerabilities", "\"max\":{\"high\":0},\"signers\":[\"registry\"]", scanned,
      {{bare, "SCAN_WAITING"}, {scanned_days_ago, "SCAN_OVERDUE"}, {scanned_in_part, "SCAN_INCOMPLETE"},
-      {scan_cut, "SCAN_TOO_LARGE"}, {scan_failed, "SCAN_FAILED"}}},
+      {scan_cut, "SCAN_WAITING"}, {scan_failed, "SCAN_FAILED"}}},
     {"webhook", "\"url\":\"https://gates.example\",\"secret\":\"s\",\"cacheFor\":\"1h\",\"answer\":\"callback\"", hook_approved,
      {{bare, "WEBHOOK_WAITING"}, {aged, "WEBHOOK_WAITING"}, {hook_asked, "WEBHOOK_ASKED"}, WHOLE, {hook_failed, "WEBHOOK_FAILED"}}},
     {"window", "\"allow\":[{\"since\":\"1970-01-01T00:00:01Z\",\"until\":\"1970-01-01T01:00:00Z\"}]", bare,

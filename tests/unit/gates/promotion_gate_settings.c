@@ -5,6 +5,7 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/views/shortfalls.h"
+#include "promotion/wording/migrations/former_sentence.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/gate_query.h"
 
@@ -282,16 +283,16 @@ static void test_stage__has_what_any_gate_or_part_has(void **state)
 static void test_withdrawal__meets_only_gates_that_are_not_about_content(void **state)
 {
     static const struct {
-        const char *gate;
+        const char *gate, *id;
         bool applies;
     } rows[] = {
-        {PEOPLE, true},
-        {WINDOW, true},
-        {SIZE, false},
-        {SIGNED, false},
-        {ANY(PEOPLE, WINDOW), true},
-        {ANY(PEOPLE, SIZE), false},
-        {ANY(SIZE, PEOPLE), false},
+        {PEOPLE, "people", true},
+        {WINDOW, "window", true},
+        {SIZE, "size", false},
+        {SIGNED, "signed", false},
+        {ANY(PEOPLE, WINDOW), "any", true},
+        {ANY(PEOPLE, SIZE), "any", false},
+        {ANY(SIZE, PEOPLE), "any", false},
     };
     const struct promotion withdrawal = {.kind = text_of(promotion_kind_name(KIND_ROLLBACK)),
                                          .n_leaving = 1};
@@ -300,11 +301,21 @@ static void test_withdrawal__meets_only_gates_that_are_not_about_content(void **
     (void)query_push(fixture, (struct query_manifest){"web", .tag = "1.0"});
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct query_plan plan;
+        char document[1024];
 
-        put_gates(fixture, rows[i].gate);
+        /* By default, only approvals would apply. */
+        snprintf(document, sizeof document,
+                 "{'keys':{'ci':{'pem':'x'," ALL_GRANTS "}},"
+                 "'stages':[{'name':'dev','repos':'dev/shop/*','write':'open'},"
+                 "{'name':'prod','repos':'prod/shop/*','write':'promotion-only','from':'dev',"
+                 "'gates':[%s],'rollback':{'gates':['%s']}}]}",
+                 rows[i].gate, rows[i].id);
+        assert_int_equal(query_pipeline(fixture, "shop", document), OK);
         query_open(fixture, (struct query){.kind = KIND_PROMOTE}, &plan);
-        assert_true(gate_applies(plan.input.stage, plan.input.gate, plan.input.promotion));
-        if (gate_applies(plan.input.stage, plan.input.gate, &withdrawal) != rows[i].applies) {
+        assert_true(
+            gate_applies(plan.input.txn, plan.input.stage, plan.input.gate, plan.input.promotion));
+        if (gate_applies(plan.input.txn, plan.input.stage, plan.input.gate, &withdrawal) !=
+            rows[i].applies) {
             fail_msg("%s", rows[i].gate);
         }
         query_close(&plan);
@@ -377,7 +388,7 @@ static void test_outcome__is_cut_as_older_members_do_below_level_7(void **)
         memset(outcome.next, 'a', 500);
         shop_open_at(&fixture, level);
         catalog_read(fixture.catalog, &txn);
-        gate_finish(&txn, &outcome);
+        former_sentences_write(&txn, 0, outcome.text, outcome.next);
         catalog_read_end(&txn);
         fixture_release(&fixture);
         assert_int_equal(strlen(outcome.text), level == LEVEL_7 ? 500 : 399);

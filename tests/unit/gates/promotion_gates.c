@@ -18,6 +18,7 @@
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
+#include "tests/lib/outcome_words.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Gates that are decided from the replicated state alone: each passes and refuses for its reason.
@@ -33,6 +34,7 @@ static void guard(struct catalog_fixture *fixture, const char *type, const char 
     snprintf(gate, sizeof gate, "\"type\":\"%s\"%s%s", type, members[0] != '\0' ? "," : "",
              members);
     assert_int_equal(shop_gate(fixture, gate), OK);
+    shop_set_forward_only(fixture, false); /* So that only the gate refuses. */
 }
 
 /* Ask for dev/shop/web:tag in prod and try to commit: the code of the refusal, "" when it went. */
@@ -177,8 +179,8 @@ static void test_version__must_be_later(void **state)
     assert_string_equal(attempt(fixture, "C", "1.10.0"), ""); /* The same again. */
     assert_string_equal(attempt(fixture, "D", "1.10.0-rc.1"), "VERSION_NOT_LATER");
     assert_string_equal(attempt(fixture, "E", "stable"), "VERSION_MISSING");
-    push_sized(fixture, "other", "1.10.0", 50, "");
-    assert_string_equal(attempt(fixture, "F", "1.10.0"), "VERSION_NOT_LATER");
+    push_sized(fixture, "other", "v1.10.0", 50, "");
+    assert_string_equal(attempt(fixture, "F", "v1.10.0"), "VERSION_NOT_LATER");
 }
 
 static void test_annotations__are_required_and_denied(void **state)
@@ -197,6 +199,12 @@ static void test_annotations__are_required_and_denied(void **state)
     assert_string_equal(attempt(fixture, "B", "2"), "ANNOTATION_MISSING");
     assert_string_equal(attempt(fixture, "C", "3"), "");
     assert_string_equal(attempt(fixture, "D", "4"), "ANNOTATION_DENIED");
+    push_sized(fixture, "empty", "6", 15, "{\"team\":\"\"}");
+    guard(fixture, "annotations", "\"require\":{\"team\":\"**\"}");
+    assert_string_equal(attempt(fixture, "F", "6"), "");
+    push_sized(fixture, "also empty", "7", 16, "{\"team\":\"\"}");
+    guard(fixture, "annotations", "\"deny\":{\"team\":\"*\"}");
+    assert_string_equal(attempt(fixture, "G", "7"), "ANNOTATION_DENIED");
     guard(fixture, "annotations", "\"deny\":{\"debug\":\"t*\"}");
     push_sized(fixture, "too many", "5", 14, ANNOTATIONS_LEFT_OUT);
     assert_string_equal(attempt(fixture, "E", "5"), "ANNOTATION_DENIED");
@@ -282,6 +290,7 @@ static void test_status__a_removed_reporter_passes_nothing(void **state)
     assert_string_equal(shop_commit(fixture, "A").code, "STATUS_FAILED");
     fixture->time_ms += HOUR_MS;
     shop_user(fixture, "ci", "dev/**", ACTION_PUSH);
+    assert_int_equal(shop_reinstate(fixture, "ci"), OK);
     assert_string_equal(shop_commit(fixture, "A").code, "STATUS_FAILED");
     /* Where nobody logs in, there is no account that could go. */
     assert_int_equal(report(fixture, "anonymous", &image, "e2e", STATUS_SUCCESS, 0), OK);
@@ -321,9 +330,15 @@ static void test_status__texts_are_those_of_the_level(void **state)
 
     digest_format(&image, digest);
     gates = gates_of_a_warning(fixture);
+    assert_non_null(strstr(gates, "[\"SAY_TAGS_UNCHANGED\",1]"));
+    assert_non_null(strstr(gates, digest));
+    free(gates);
+    shop_open_at(&old, LEVEL_11);
+    gates = gates_of_a_warning(&old);
     assert_non_null(strstr(gates, "1 tag is as"));
     assert_non_null(strstr(gates, digest));
     free(gates);
+    fixture_release(&old);
     shop_open_at(&old, LEVEL_FIRST);
     gates = gates_of_a_warning(&old);
     assert_non_null(strstr(gates, "1 tags are as"));
@@ -464,6 +479,7 @@ static void test_mode__warns(void **state)
     promotion = shop_load(fixture, "A");
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
+    evaluation_to_words(&txn, &promotion, &evaluation);
     catalog_read_end(&txn);
     promotion_destroy(&promotion);
     assert_int_equal(evaluation.result, EVALUATION_READY);

@@ -1,7 +1,9 @@
 /* Which identities a certificate of a CI run has, and whether its provenance agrees with it. */
 
 #include "base/json.h"
+#include "promotion/evidence/evidence.h"
 #include "promotion/evidence/trust.h"
+#include "promotion/evidence/trust_verify.h"
 #include "tests/lib/quoted_json.h"
 #include "tests/lib/x509_fixture.h"
 
@@ -23,6 +25,7 @@ struct signing {
     const char *identities;       /* Quoted JSON. Each gets the root, and the issuer. */
     const char *type, *predicate; /* NULL: a plain signature. */
     const char *san, *issuer;     /* NULL: those of GitHub's workflow. */
+    bool is_below_level_12;
 };
 
 static void add_trust(json_t *document, const struct x509_pair *root, const char *identities,
@@ -66,6 +69,10 @@ static void verify(const struct signing *how, char *out, size_t size)
                   json_pack("{s:s, s:o, s:{s:{s:s}}}", "mediaType", BUNDLE, "dsseEnvelope",
                             make_envelope(statement, &leaf.key, 1), "verificationMaterial",
                             "certificate", "rawBytes", der));
+    if (how->is_below_level_12) {
+        assert_int_equal(trust_open(fixture.document, 1, &fixture.opened, NULL), OK);
+        fixture.opened->verifier_revision = EVIDENCE_LEVEL_12_VERIFIER - 1;
+    }
     assert_int_equal(fixture_verify(&fixture), OK);
     for (size_t i = 0; i < fixture.facts.n_facts; i++) {
         const struct evidence_fact *fact = &fixture.facts.facts[i];
@@ -81,6 +88,7 @@ static void verify(const struct signing *how, char *out, size_t size)
     free(text);
     free(der);
     json_decref(predicate);
+    trust_free(fixture.opened);
     evidence_teardown(&fixture);
     x509_release(&leaf);
     x509_release(&root);
@@ -107,7 +115,6 @@ static unsigned differs(const struct signing *how, const char *wanted)
 static void test_identity__requires_what_the_ca_certified(void **)
 {
     static const char *const rows[][3] = {
-        {MAIN, CI("'subject':'" WORKFLOW "'"), "ci;"},
         {MAIN,
          CI("'subject':'" WORKFLOW "'," OF_SHOP ",'repositoryId':15,'owner':'acme','ownerId':'17',"
             "'ref':'refs/heads/main','trigger':'push','runner':'github-hosted'"),
@@ -180,6 +187,97 @@ static void test_identity__requires_what_the_ca_certified(void **)
     assert_int_equal(n_wrong, 0);
 }
 
+#define OF_CI(ref)   "12=https://github.com/acme/ci 14=" ref
+#define BY_SUBJECT   "'subject':'" WORKFLOW "'"
+#define ON_GITLAB    "https://git.example/acme/team/shop//.gitlab-ci.yml@refs/heads/main"
+#define ON_BUILDKITE "https://buildkite.com/acme/shop"
+#define OF_PULL      "12=" SHOP " 14=refs/pull/7/merge 20=pull_request"
+#define IN_PULL      SHOP "/.github/workflows/a.yml@refs/pull/7/merge"
+#define TWO_REFS     SHOP "/.github/workflows/a.yml@refs/heads/x@refs/heads/main"
+
+static void test_identity__means_the_repository_and_ref_of_its_subject(void **)
+{
+    static const char *const rows[][4] = {
+        {OF_CI("refs/tags/v1"), CI(BY_SUBJECT), "ci;"},
+        {"12=https://github.com/ACME/CI 14=refs/tags/v1", CI(BY_SUBJECT), "ci;"},
+        {OF_CI("refs/heads/test"), CI(BY_SUBJECT), RAN_WITH "ref refs/heads/test, which"},
+        {"12=https://github.com/evil/ci 14=refs/tags/v1", CI(BY_SUBJECT), RAN_WITH "repository"},
+        {"5=evil/ci 6=refs/tags/v1", CI(BY_SUBJECT), RAN_WITH "repository"},
+        {MAIN, CI(BY_SUBJECT), RAN_WITH "repository " SHOP ", which the identity ci does not name"},
+        {MAIN, CI(BY_SUBJECT "," OF_SHOP), RAN_WITH "ref"},
+        {MAIN, CI(BY_SUBJECT ",'ref':'**'"), RAN_WITH "repository"},
+        {MAIN, CI(BY_SUBJECT ",'ref':'**','repository':'**'"), "ci;"},
+        {MAIN, CI(BY_SUBJECT ",'ref':'**','ownerId':17"), "ci;"},
+        /* A pattern names all that it matches. */
+        {MAIN, CI("'subject':'https://github.com/acme/**'"), "ci;"},
+        {MAIN, CI("'subject':'https://github.com/acme/ci/**'"), RAN_WITH "repository"},
+        {"12=https://github.com/evil/ci", CI("'subject':'https://github.com/acme/**'"),
+         RAN_WITH "repository"},
+        {OF_CI("refs/tags/v2"), CI("'subject':'https://github.com/acme/**@refs/tags/v*'"), "ci;"},
+        {MAIN, CI("'subject':'https://github.com/acme/**@refs/tags/v*'"), RAN_WITH "ref"},
+        {"12=" SHOP " 14=refs/heads/x@refs/heads/main",
+         CI("'subject':'" SHOP "/**@refs/heads/main'"), RAN_WITH "ref", "URI:" TWO_REFS},
+        {"12=https://gitlab.com/acme/team/shop 14=refs/heads/main", CI("'subject':'" ON_GITLAB "'"),
+         "ci;", "URI:" ON_GITLAB},
+        {"12=https://gitlab.com/acme/team 14=refs/heads/main", CI("'subject':'" ON_GITLAB "'"),
+         RAN_WITH "repository", "URI:" ON_GITLAB},
+        /* Events that outsiders can cause. */
+        {OF_CI("refs/tags/v1") " 20=pull_request_target", CI(BY_SUBJECT), RAN_WITH "trigger"},
+        {"12=" SHOP " 20=merge_request_event", CI(OF_SHOP), RAN_WITH "trigger"},
+        {"12=" SHOP " 20=workflow_run", CI(OF_SHOP ",'trigger':'*'"), "ci;"},
+        {"12=" SHOP " 20=pull_request", CI(OF_SHOP), RAN_WITH "trigger"},
+        {"12=" SHOP " 20=check_run", CI(OF_SHOP), RAN_WITH "trigger"},
+        {"12=" SHOP " 20=a_future_event", CI(OF_SHOP), RAN_WITH "trigger"},
+        {"12=" SHOP " 20=a_future_event", CI(OF_SHOP), RAN_WITH "trigger", "URI:" ON_GITLAB},
+        {"12=" SHOP " 20=container_registry_push", CI(OF_SHOP), "ci;", "URI:" ON_GITLAB},
+        {"12=" SHOP " 20=release", CI(OF_SHOP), "ci;"},
+        {"20=trigger_job", CI("'subject':'" ON_BUILDKITE "'"), "ci;", "URI:" ON_BUILDKITE},
+        {"20=pull_request", CI("'subject':'" ON_BUILDKITE "'"), RAN_WITH "trigger",
+         "URI:" ON_BUILDKITE},
+        /* The ref of a pull request admits that pull request, and nothing else. */
+        {OF_PULL, CI(OF_SHOP ",'ref':['refs/heads/main','refs/pull/**']"), "ci;"},
+        {OF_PULL, CI("'subject':'" SHOP "/**@refs/pull/*/merge'"), "ci;", "URI:" IN_PULL},
+        {OF_PULL, CI("'subject':'" SHOP "/**'"), RAN_WITH "trigger", "URI:" IN_PULL},
+        {OF_PULL, CI(OF_SHOP ",'ref':['**','refs/pull/8/merge']"), RAN_WITH "trigger"},
+        {"12=" SHOP " 14=refs/heads/main 20=pull_request_target",
+         CI(OF_SHOP ",'ref':['refs/heads/main','refs/pull/**']"), RAN_WITH "trigger"},
+        /* A revocation stays as wide as it was. */
+        {"12=" SHOP " 14=refs/heads/main 20=workflow_run",
+         "{'ci':{" OF_SHOP ",'trigger':'*'},'gone':{" BY_SUBJECT ",'revoked':true}}",
+         "IDENTITY_REVOKED"},
+    };
+    unsigned n_wrong = 0;
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct signing how = {rows[i][0], rows[i][1], .san = rows[i][3]};
+
+        n_wrong += differs(&how, rows[i][2]);
+        how.is_below_level_12 = true;
+        n_wrong += differs(&how, strstr(rows[i][2], RAN_WITH) != NULL ? "ci;" : rows[i][2]);
+    }
+    assert_int_equal(n_wrong, 0);
+}
+
+static void test_repository__of_circleci_has_no_scheme(void **)
+{
+    static const char *const rows[][2] = {
+        {CI(OF_SHOP), "ci;"},
+        {CI("'repository':'https://bitbucket.org/ACME/*'"), "ci;"},
+        {CI("'repository':'bitbucket.org/acme/shop'"), "ci;"},
+        {CI("'repository':'" SHOP "'"), RAN_WITH "repository"},
+        {CI("'repository':'acme/web'"), RAN_WITH "repository"},
+        {"{'ci':{'subject':'**'},'gone':{" OF_SHOP ",'revoked':true}}", "IDENTITY_REVOKED"},
+    };
+    unsigned n_wrong = 0;
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        n_wrong += differs(&(struct signing){"12=bitbucket.org/acme/shop", rows[i][0],
+                                             .san = "URI:https://circleci.com/api/v2/projects/1"},
+                           rows[i][1]);
+    }
+    assert_int_equal(n_wrong, 0);
+}
+
 #define ALL     "'subject':'**'"
 #define REVOKED ALL ",'revoked':true"
 #define EXPIRED ALL ",'notAfter':'2020-01-01T00:00:00Z'"
@@ -188,7 +286,7 @@ static void test_identity__requires_what_the_ca_certified(void **)
 static void test_identities__all_apply_and_a_revoked_one_wins(void **)
 {
     static const char *const rows[][2] = {
-        {"{'a':{" ALL "},'b':{'subject':'" WORKFLOW "'}}", "a;b;"},
+        {"{'a':{" ALL "},'b':{" OF_SHOP "}}", "a;b;"},
         {"{'a':{'owner':'x'},'b':{" ALL "}}", "b;"},
         {"{'a':{" REVOKED "},'b':{'subject':'" WORKFLOW "'}}",
          "IDENTITY_REVOKED: it is signed by a"},
@@ -354,6 +452,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_identity__requires_what_the_ca_certified),
+        cmocka_unit_test(test_identity__means_the_repository_and_ref_of_its_subject),
+        cmocka_unit_test(test_repository__of_circleci_has_no_scheme),
         cmocka_unit_test(test_identities__all_apply_and_a_revoked_one_wins),
         cmocka_unit_test(test_provenance__must_agree_with_its_certificate),
         cmocka_unit_test(test_provenance__of_other_runs_and_names),

@@ -2,8 +2,10 @@
 
 #include "promotion/scans/image_scan.h"
 
+#include "base/assert.h"
 #include "base/json.h"
 #include "tests/lib/finding_fixture.h"
+#include "tests/lib/report_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 #define VULNS           "https://in-toto.io/attestation/vulns/v0.2"
@@ -17,11 +19,40 @@ static struct digest push(struct catalog_fixture *fixture)
     return fixture_image(fixture, "dev/shop/web", "web", "1.0");
 }
 
+struct test_source {
+    struct scan_source source;
+    struct scan_report *opened[8];
+    size_t n;
+};
+
+static const struct scan_report *open_report(struct scan_source *source,
+                                             const struct scan_stored *stored)
+{
+    struct test_source *own = container_of(source, struct test_source, source);
+
+    assert_true(own->n < sizeof own->opened / sizeof own->opened[0]);
+    return own->opened[own->n++] = scan_report_open(report_blob(&stored->digest));
+}
+
+static enum scan_presence find_in_report(struct scan_source *, const struct scan_stored *stored,
+                                         const struct scan_query *query)
+{
+    struct scan_report *report = scan_report_open(report_blob(&stored->digest));
+    struct scan_report *found = scan_query_select(query, report);
+    enum scan_presence presence = found->n_findings > 0 ? SCAN_PRESENT : SCAN_ABSENT;
+
+    scan_report_close(found);
+    scan_report_close(report);
+    return presence;
+}
+
 static void expect(struct catalog_fixture *fixture, const struct digest *image, const char *wanted)
 {
     struct pipeline *pipeline = NULL;
     struct catalog_txn txn;
+    struct test_source source = {.source.report = open_report};
     struct image_scan scan = {.txn = &txn,
+                              .source = &source.source,
                               .repository = text_of("dev/shop/web"),
                               .now_ms = fixture->time_ms,
                               .has_list = true};
@@ -39,6 +70,9 @@ static void expect(struct catalog_fixture *fixture, const struct digest *image, 
              json_member_int(found, "unverified", 0) > 0 ? ", unverified" : "",
              json_is_true(json_object_get(found, "is_cut")) ? ", cut" : "");
     json_decref(found);
+    while (source.n > 0) {
+        scan_report_close(source.opened[--source.n]);
+    }
     pipeline_release(pipeline);
     catalog_read_end(&txn);
     assert_string_equal(text, wanted);
@@ -56,7 +90,7 @@ static void test_image_scan__the_newest_report_of_each_scanner_counts(void **sta
     attach(fixture, "c", &image, "scan", VULNS, SCAN("2", "trivy@2", "[]"));
     expect(fixture, &image, "2 reports, 2 critical, 2 named");
     attach(fixture, "d", &image, "scan", VULNS, SCAN("2", "grype", "4000"));
-    expect(fixture, &image, "2 reports, 4000 critical, 0 named");
+    expect(fixture, &image, "2 reports, 4000 critical, 4000 named");
 }
 
 static void test_image_scan__nobody_makes_an_image_look_clean(void **state)
@@ -81,26 +115,29 @@ static void test_image_scan__tells_what_it_could_not_read(void **state)
     struct catalog_fixture *fixture = *state;
     struct digest image = push(fixture), report;
 
-    attach(fixture, "long", &image, "scan", VULNS, "{\"truncated\":true,\"scanner\":\"trivy\"}");
+    attach(fixture, "long", &image, "scan", VULNS, "{\"isTooLarge\":true,\"scanner\":\"trivy\"}");
     expect(fixture, &image, "1 reports, 0 critical, 0 named, cut");
     assert_int_equal(shop_attach(fixture, "dev/shop/web", "new", &image, &report), OK);
     expect(fixture, &image, "1 reports, 0 critical, 0 named, unverified, cut");
 }
 
 /* Is the image without CVE-1, for somebody who has seen it at second 2? */
-static bool lacks(struct catalog_fixture *fixture, const struct digest *image, const char *signer)
+static bool lacks(struct catalog_fixture *fixture, const struct digest *image, const char *signer,
+                  const char *tool)
 {
+    const struct scan_witness witness = scan_witness_of(text_of(signer), text_of(tool), 2000);
     struct pipeline *pipeline = NULL;
     struct catalog_txn txn;
-    struct image_scan scan = {
-        .txn = &txn, .repository = text_of("dev/shop/web"), .now_ms = fixture->time_ms};
+    struct image_scan scan = {.source = &(struct scan_source){.find = find_in_report},
+                              .txn = &txn,
+                              .repository = text_of("dev/shop/web"),
+                              .now_ms = fixture->time_ms};
     bool is_free;
 
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(policy_load(&txn, text_of("shop"), &pipeline, NULL), OK);
     scan.pipeline = pipeline;
-    is_free =
-        image_scan_lacks(&scan, image, "cve-1", &(struct scan_witness){text_of(signer), 2000});
+    is_free = image_scan_lacks(&scan, image, "cve-1", &witness);
     pipeline_release(pipeline);
     catalog_read_end(&txn);
     return is_free;
@@ -111,14 +148,16 @@ static void test_image_scan__only_who_knows_a_vulnerability_shows_its_absence(vo
     struct catalog_fixture *fixture = *state;
     struct digest image = push(fixture);
 
-    assert_false(lacks(fixture, &image, "scan"));
+    assert_false(lacks(fixture, &image, "scan", "trivy"));
     attach(fixture, "a", &image, "scan", VULNS, SCAN("1", "trivy", "[]"));
-    assert_false(lacks(fixture, &image, "scan"));
+    assert_false(lacks(fixture, &image, "scan", "trivy"));
     attach(fixture, "b", &image, "scan", VULNS, SCAN("2", "trivy", "[\"CVE-11 a\"]"));
-    assert_true(lacks(fixture, &image, "scan"));
-    assert_false(lacks(fixture, &image, "ci"));
+    assert_true(lacks(fixture, &image, "scan", "trivy"));
+    assert_false(lacks(fixture, &image, "ci", "trivy"));
+    assert_true(lacks(fixture, &image, "scan", "trivy@2"));
+    assert_false(lacks(fixture, &image, "scan", "grype"));
     attach(fixture, "d", &image, "ci", VULNS, SCAN("1", "grype", "[\"CVE-1 a\"]"));
-    assert_false(lacks(fixture, &image, "scan"));
+    assert_false(lacks(fixture, &image, "scan", "trivy"));
 }
 
 int main(void)

@@ -70,7 +70,7 @@ static void test_buildkit__an_sbom_in_the_index_is_seen(void **state)
     look_at_kit(fixture, &images, &images.amd, true);
     look_at_kit(fixture, &images, &images.arm, false);
     ASSERT_GATE(fixture, GATE_FAIL, "SBOM_MISSING");
-    assert_non_null(strstr(evidence_ask(fixture, "g").text, "nobody signed it"));
+    assert_non_null(strstr(evidence_ask(fixture, "g").text, "it is not signed"));
     guard(fixture, GATE("sbom", ",\"signed\":false"));
     assert_non_null(strstr(evidence_ask(fixture, "g").text, "linux/arm64"));
     ASSERT_GATE(fixture, GATE_FAIL, "SBOM_MISSING");
@@ -110,7 +110,7 @@ static void test_index__evidence_about_all_images_is_about_it(void **state)
     guard(fixture, GATE("signature", ""));
     attach(fixture, "three", &images.amd, "ci", "", "{}");
     attach(fixture, "four", &images.arm, "ci", "", "{}");
-    assert_non_null(strstr(evidence_ask(fixture, "g").text, "attached to an image in it"));
+    assert_non_null(strstr(evidence_ask(fixture, "g").text, "attached to an image of the index"));
     ASSERT_GATE(fixture, GATE_FAIL, "SIGNATURE_MISSING");
     guard(fixture, GATE("sbom", ",\"perPlatform\":true"));
     assert_null(strstr(evidence_ask(fixture, "g").text, "attached to the index"));
@@ -124,7 +124,7 @@ static void test_index__what_one_image_has_is_denied(void **state)
     struct catalog_fixture *fixture = *state;
     struct images images;
 
-    guard(fixture, GATE("sbom", ",\"denyLicenses\":[\"AGPL-3.0-only\"]"));
+    guard(fixture, GATE("sbom", ",\"perPlatform\":false,\"denyLicenses\":[\"AGPL-3.0-only\"]"));
     images = push(fixture, "");
     look_at_kit(fixture, &images, &images.amd, true);
     look_at_kit(fixture, &images, &images.arm, false);

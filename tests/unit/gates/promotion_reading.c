@@ -2,6 +2,7 @@
  * parsed. Skipping must never lose a package or a licence. */
 #include "promotion/evidence/payload.h"
 #include "promotion/evidence/reading.h"
+#include "promotion/reports/scan_report.h"
 #include "tests/lib/evidence_fixture.h"
 #include "tests/lib/quoted_json.h"
 
@@ -86,26 +87,27 @@ static void test_reading__has_the_facts_and_items_of_each_format(void **)
 
 static void test_reading__says_if_it_lacks_packages(void **)
 {
-    json_t *whole = reading_of_installed(BYTES_LITERAL("a\t1\nb\t2\n"), NULL);
-    json_t *cut = reading_of_installed(BYTES_LITERAL("a\t1\n\t\n"), NULL);
-    struct buffer many;
+    static const char purl[] = "pkg:npm/b@2";
+    struct scan_report report = {.packages = test_calloc(100001, sizeof *report.packages)};
+    json_t *reading;
 
-    assert_quoted_members("whole", whole,
-                          "{'is_cut': false, 'items': [{'name': 'a', 'version': '1'}, "
-                          "{'name': 'b', 'version': '2'}]}");
-    assert_quoted_members("cut", cut, "{'is_cut': true, 'items': [{'name': 'a', 'version': '1'}]}");
-    json_decref(whole);
-    json_decref(cut);
-
-    buffer_init(&many, EVIDENCE_PAYLOAD_MAX);
-    for (int i = 0; i <= 100000; i++) {
-        buffer_append_string(&many, "a\t\n");
+    for (size_t i = 0; i <= 100000; i++) {
+        report.packages[i] = (struct scan_package){.name = "a", .version = "1"};
     }
-    cut = reading_of_installed(buffer_view(&many), NULL);
-    assert_quoted_members("too many", cut, "{'is_cut': true}");
-    assert_int_equal(json_array_size(json_object_get(cut, "items")), 100000);
-    json_decref(cut);
-    buffer_release(&many);
+    report.packages[1] = (struct scan_package){"b", "2", {purl, purl + sizeof purl}};
+    report.n_packages = 2;
+    reading = reading_of_packages(&report, NULL);
+    assert_quoted_members("whole", reading,
+                          "{'is_cut': false, 'items': [{'name': 'a', 'version': '1'}, "
+                          "{'name': 'b', 'version': '2', 'purl': 'pkg:npm/b@2', 'type': 'npm'}]}");
+    json_decref(reading);
+
+    report.n_packages = 100001;
+    reading = reading_of_packages(&report, NULL);
+    assert_quoted_members("too many", reading, "{'is_cut': true}");
+    assert_int_equal(json_array_size(json_object_get(reading, "items")), 100000);
+    json_decref(reading);
+    test_free(report.packages);
 }
 
 /* --- skipping --------------------------------------------------------------------------------- */

@@ -75,10 +75,10 @@ static void test_reasons__are_cut_as_older_members_cut_them(void **)
 }
 
 /* Longer than the comments of people, which the record keeps in the same place. */
-static void test_reasons__a_long_one_is_stored_and_ends_with_a_word(void **state)
+static void expect_long_reason(struct catalog_fixture *fixture, const char *end)
 {
-    struct catalog_fixture *fixture = *state;
     struct promotion promotion;
+    json_t *text;
     char gate[4096];
 
     snprintf(gate, sizeof gate,
@@ -89,9 +89,21 @@ static void test_reasons__a_long_one_is_stored_and_ends_with_a_word(void **state
     assert_int_equal(shop_create(fixture, "A", "prod", "dev/shop/web", "1.0").status, OK);
     assert_int_equal(shop_commit(fixture, "A").status, ERROR_GATE);
     promotion = shop_load(fixture, "A");
-    assert_in_range(promotion.text.size, GATE_TEXT_SIZE - 16, GATE_TEXT_SIZE - 1);
-    assert_true(bytes_ends_with(promotion.text, text_of(" wwwwwww ...")));
+    assert_in_range(promotion.text.size, PROMOTION_REFUSAL_MAX - 16, PROMOTION_REFUSAL_MAX);
+    text = view_stored_text(&promotion);
+    assert_true(bytes_ends_with(json_bytes(text), text_of(end)));
+    json_decref(text);
     promotion_destroy(&promotion);
+}
+
+static void test_reasons__a_long_one_is_stored_and_its_cut_is_marked(void **state)
+{
+    struct catalog_fixture old;
+
+    expect_long_reason(*state, "...");
+    shop_open_at(&old, LEVEL_11);
+    expect_long_reason(&old, " wwwwwww ...");
+    fixture_release(&old);
 }
 
 static void test_letters__a_cut_leaves_characters_whole(void **)
@@ -114,7 +126,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_reasons__keep_the_remedy_of_a_refused_signature),
         cmocka_unit_test(test_reasons__are_cut_as_older_members_cut_them),
-        SHOP_TEST(test_reasons__a_long_one_is_stored_and_ends_with_a_word),
+        SHOP_TEST(test_reasons__a_long_one_is_stored_and_its_cut_is_marked),
         cmocka_unit_test(test_letters__a_cut_leaves_characters_whole),
     };
 

@@ -106,7 +106,7 @@ static void test_gate__waits_for_the_result_and_judges_it(void **state)
     scanner_find(fixture, &image, HIGH("\"CVE-1 libssl3\""));
     assert_int_equal(wanted(fixture).n, 0);
     ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD");
-    ASSERT_SAYS(fixture, "scanned by trivy: 1 high, at most 0: CVE-1 libssl3");
+    ASSERT_SAYS(fixture, "scanned by trivy: 1 high, but the limit is 0: CVE-1 libssl3");
     scanner_find(fixture, &image, HIGH(""));
     assert_int_equal(shop_commit(fixture, "A").status, OK);
 }
@@ -123,7 +123,7 @@ static void test_gate__no_report_of_ci_hides_or_overtakes_the_result(void **stat
     ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD");
     set_gate(fixture, LIMIT(",\"ignore\":[{\"cve\":\"CVE-1\",\"reason\":\"unused\","
                             "\"until\":\"2100-01-01T00:00:00Z\"}]"));
-    ASSERT_SAYS(fixture, "nothing over the limits, by 2 reports");
+    ASSERT_SAYS(fixture, "no vulnerabilities over the limits in 2 reports");
     set_gate(fixture, LIMIT(",\"signers\":[\"ci\"]"));
     ASSERT_GATE(fixture, GATE_PASS, "");
 }
@@ -135,7 +135,7 @@ static void test_gate__the_result_is_one_signer_and_hides_no_report(void **state
 
     scanner_find(fixture, &image, HIGH(""));
     ASSERT_GATE(fixture, GATE_FAIL, "SCAN_MISSING");
-    ASSERT_SAYS(fixture, "1 of 2 signers");
+    ASSERT_SAYS(fixture, "1 of 2 required signers");
     attach(fixture, "clean", &image, "ci", VULNS, HIGH(""));
     ASSERT_GATE(fixture, GATE_PASS, "");
     attach(fixture, "bad", &image, "ci", VULNS, HIGH("\"CVE-2 b\""));
@@ -189,7 +189,7 @@ static void test_gate__a_result_about_nothing_never_passes(void **state)
     scanner_find(fixture, &image, NOTHING);
     ASSERT_GATE(fixture, GATE_FAIL, "SCAN_EMPTY");
     attach(fixture, "of the sources", &image, "ci", VULNS, HIGH(""));
-    ASSERT_SAYS(fixture, "by 1 report");
+    ASSERT_SAYS(fixture, "in 1 report");
 
     (void)push_artifact(fixture, "dev/shop/web", ARTIFACT_CHART, false);
     ASSERT_GATE(fixture, GATE_PASS, "SCAN_EMPTY");

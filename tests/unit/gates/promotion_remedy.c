@@ -1,8 +1,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
-#include "promotion/wording/remedy.h"
-#include "promotion/wording/remedy_wordings.h"
+#include "promotion/wording/migrations/remedy.h"
+#include "promotion/wording/migrations/remedy_wordings.h"
 #include "tests/lib/test.h"
 
 #include <glob.h>
@@ -22,6 +22,16 @@ static void assert_rows(const char *(*reword)(const char *, char *, size_t),
     }
 }
 
+static const char *reword_fix(const char *fix, char *out, size_t size)
+{
+    json_t *gate = json_pack("{s:s}", "fix", fix);
+
+    remedy_reword_gate(gate);
+    snprintf(out, size, "%s", json_member_string(gate, "fix"));
+    json_decref(gate);
+    return out;
+}
+
 static void test_remedy__only_the_recommended_command_changes(void **)
 {
     static const char *const rows[][2] = {
@@ -38,7 +48,7 @@ static void test_remedy__only_the_recommended_command_changes(void **)
         {NULL},
     };
 
-    assert_rows(remedy_respell, rows);
+    assert_rows(reword_fix, rows);
 }
 
 static void test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes(void **)
@@ -76,21 +86,6 @@ static void test_remedy__an_error_keeps_what_it_quotes(void **)
     };
 
     assert_rows(remedy_respell_in_error, rows);
-}
-
-static void test_remedy__a_view_has_the_current_wording(void **)
-{
-    json_t *view = json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "summary",
-                             "gate g: frozen by ann: x; put it right, or cancel this promotion",
-                             "gates", "id", "g", "detail", "frozen by ann: x", "fix",
-                             "put it right, or cancel this promotion");
-    const json_t *gate = json_array_get(json_object_get(view, "gates"), 0);
-
-    remedy_reword_promotion(view);
-    assert_string_equal(json_member_string(view, "summary"),
-                        "gate g: frozen by ann: x; fix the cause, or cancel this promotion");
-    assert_string_equal(json_member_string(gate, "fix"), "fix the cause, or cancel this promotion");
-    json_decref(view);
 }
 
 /* Append a C file with adjacent string literals joined, and without backslashes. */
@@ -131,10 +126,9 @@ static size_t count_lost_pieces(const char *pattern, struct bytes sources)
     return n;
 }
 
-/* A failure means that a row has a typo, or that a stored text was reworded in place. */
-static void test_remedy__each_stored_wording_is_in_the_sources(void **)
+/* A failure means that a row has a typo, or that a stored error was reworded in place. */
+static void test_remedy__each_stored_error_is_in_the_sources(void **)
 {
-    const struct wording *tables[] = {remedy_details, remedy_fixes, remedy_errors};
     struct buffer sources;
     size_t n_lost = 0;
     glob_t files;
@@ -143,15 +137,11 @@ static void test_remedy__each_stored_wording_is_in_the_sources(void **)
     assert_int_equal(glob("store/catalog/content/read_only.c", GLOB_APPEND, NULL, &files), 0);
     buffer_init(&sources, SOURCES_SIZE);
     for (size_t i = 0; i < files.gl_pathc; i++) {
-        if (strstr(files.gl_pathv[i], "/remedy") == NULL) {
-            append_source(files.gl_pathv[i], &sources);
-        }
+        append_source(files.gl_pathv[i], &sources);
     }
     assert_int_equal(buffer_status(&sources), OK);
-    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
-        for (const struct wording *row = tables[i]; row->stored != NULL; row++) {
-            n_lost += count_lost_pieces(row->stored, buffer_view(&sources));
-        }
+    for (const struct wording *row = remedy_errors; row->stored != NULL; row++) {
+        n_lost += count_lost_pieces(row->stored, buffer_view(&sources));
     }
     buffer_release(&sources);
     globfree(&files);
@@ -183,8 +173,7 @@ int main(void)
         cmocka_unit_test(test_remedy__only_the_recommended_command_changes),
         cmocka_unit_test(test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes),
         cmocka_unit_test(test_remedy__an_error_keeps_what_it_quotes),
-        cmocka_unit_test(test_remedy__a_view_has_the_current_wording),
-        cmocka_unit_test(test_remedy__each_stored_wording_is_in_the_sources),
+        cmocka_unit_test(test_remedy__each_stored_error_is_in_the_sources),
         cmocka_unit_test(test_remedy__the_tables_are_frozen),
     };
 

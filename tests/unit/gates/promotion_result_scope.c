@@ -95,7 +95,7 @@ static void put_pipeline(struct world *world, const struct team *team)
         team->tester_key, team->spare_key, team->stage, team->name, team->name, team->stage,
         team->has_dropped_tester ? "" : ",\"bob\"");
     world->fixture.time_ms += 1000;
-    assert_int_equal(shop_pipeline(&world->fixture, PIPELINE_OF(team), document), OK);
+    assert_int_equal(evidence_pipeline(&world->fixture, PIPELINE_OF(team), document), OK);
 }
 
 static struct world *world_open(unsigned level)

@@ -162,6 +162,7 @@ static void test_sbom__package_urls_are_decoded(void **)
         "{\"format\":\"cyclonedx\",\"licenses\":{},\"packages\":["
         "\"pkg:deb/debian/libssl1.1@1.1.1n-0%2Bdeb11u4\","
         "\"pkg:deb/debian/libssl1.1@1.1.1n-0+deb11u4\",\"pkg:npm/%40angular/core@12%\",\"pkg:npm/"
+        "%40angular/core@12%25\",\"pkg:npm/"
         "@vue/cli@5\","
         "\"pkg:npm/%40vue/cli@5\",\"web\"]}");
 }

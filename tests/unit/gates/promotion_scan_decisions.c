@@ -2,21 +2,30 @@
  * of a scanner is no longer current, what a receipt records, and what the doctor says. */
 
 #include "base/json.h"
-#include "promotion/evidence/scan_blobs.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/gates/scan_evidence.h"
 #include "promotion/gates/scan_judge.h"
 #include "promotion/gates/scan_settings.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
+#include "promotion/reports/scan_report.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 #include "tests/lib/gate_query.h"
+#include "tests/lib/outcome_words.h"
 #include "tests/lib/registry_scan_fixture.h"
+#include "tests/lib/report_fixture.h"
 #include "tests/lib/site_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define PUSH(...)       query_push(fixture, (struct query_manifest){__VA_ARGS__})
+#define BOTH_LEVELS(name)                                                                          \
+    SHOP_TEST(name),                                                                               \
+    {                                                                                              \
+        #name " at level 11", name, level_11_setup, shop_teardown                                  \
+    }
+#define PUSH(...) query_push(fixture, (struct query_manifest){__VA_ARGS__})
 
 #define VULNS        "https://in-toto.io/attestation/vulns/v0.2"
 #define OPENVEX      "https://openvex.dev/ns/v0.2.0"
@@ -29,6 +38,13 @@
 #define REPORT(entries, members)                                                                   \
     "{'scanner':'t','vulnerabilities':{'high':{'fixable':[" entries "]}}" members "}"
 #define IGNORE(cve, reason) "{'cve':'" cve "','reason':'" reason "','until':'2099-01-01T00:00:00Z'}"
+
+static int level_11_setup(void **state)
+{
+    *state = memory_zero(sizeof(struct catalog_fixture));
+    shop_open_at(*state, LEVEL_11);
+    return 0;
+}
 
 static void report(struct catalog_fixture *fixture, const char *signer, const struct digest *image,
                    const char *details)
@@ -152,6 +168,41 @@ static void test_vex__excuses_only_what_a_statement_is_about(void **state)
     }
 }
 
+static void test_vex__that_is_too_long_is_named_whichever_report_stops_the_image(void **state)
+{
+    static const struct {
+        const char *name, *gate, *report;
+        bool is_deleted;
+    } rows[] = {
+        {"current", WITH_VEX, REPORT("'CVE-1 a'", "")},
+        {"outdated", WITH_VEX ",'scannedWithin':'1h'",
+         REPORT("'CVE-1 a'", ",'time':'1970-01-01T00:00:01Z'")},
+        {"deleted", WITH_VEX, REPORT("'CVE-1 a'", ""), true},
+        {"one of too few", WITH_VEX ",'min':2", REPORT("'CVE-1 a'", "")},
+    };
+    struct catalog_fixture *fixture = *state;
+
+    query_guard(fixture, WITH_VEX);
+    fixture->time_ms += 2 * HOUR_MS;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        const struct digest image = PUSH(rows[i].name, .tag = "1.0");
+        const struct digest document = state_vex(fixture, &image, CUT);
+        const struct digest attachment =
+            query_attach(fixture, 0, &image, (struct found){"scan", VULNS, rows[i].report});
+        struct gate_outcome outcome;
+
+        (void)state_vex(fixture, &image, "{'vex':{'why':'a lesser fault'}}");
+        if (rows[i].is_deleted) {
+            delete_attachment(fixture, attachment);
+        }
+        query_guard(fixture, rows[i].gate);
+        outcome = query_web(fixture);
+        assert_row_equal(rows[i].name, outcome.result, GATE_FAIL);
+        query_expect_digest(outcome.next, &document);
+        query_expect_named(outcome.next, "KiB about this image: attach shorter documents");
+    }
+}
+
 #define FIXED_FOR(arch) DOCUMENT(SAYS("fixed", "CVE-1", ",'arch':'" arch "'"))
 #define FOUND_ON(arch)  REPORT("'CVE-1 a'", ",'arch':'" arch "'")
 
@@ -192,6 +243,17 @@ static void test_vex__about_an_index_excuses_only_the_right_image(void **state)
     }
 }
 
+static unsigned level_of(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    unsigned level;
+
+    catalog_read(fixture->catalog, &txn);
+    level = catalog_level(&txn);
+    catalog_read_end(&txn);
+    return level;
+}
+
 /* Deleted documents are read too, because their objections still count. */
 static void test_vex__excuses_nothing_if_there_is_more_than_can_be_read(void **state)
 {
@@ -209,6 +271,9 @@ static void test_vex__excuses_nothing_if_there_is_more_than_can_be_read(void **s
     query_expect_code("within the limit", query_web(fixture), "");
     delete_attachment(fixture, state_vex(fixture, &image, longest));
     query_expect_code("past the limit", query_web(fixture), TOO_MANY);
+    if (level_of(fixture) >= LEVEL_12) {
+        query_expect_named(query_web(fixture).next, "including deleted ones");
+    }
     free(longest);
 }
 
@@ -369,10 +434,9 @@ static void test_result__that_is_not_current_is_awaited_with_its_own_cause(void 
     }
 }
 
-static bool answer_with(void *findings, const struct scan_record *, const json_t *question,
-                        const struct digest *, struct buffer *excerpt)
+static bool answer_with(void *report, const struct scan_question *question, struct buffer *excerpt)
 {
-    scan_judge_answer(question, findings, excerpt);
+    scan_judge_answer(question->text, report, excerpt);
     return true;
 }
 
@@ -384,6 +448,7 @@ static struct gate_outcome decide_for_view(struct catalog_fixture *fixture, stru
     query_open(fixture, (struct query){.kind = KIND_PROMOTE}, &plan);
     plan.input.asker = &asker;
     gate_answer(&plan.input, &outcome);
+    outcome_to_words(&plan.txn, &plan.promotion, &outcome);
     query_close(&plan);
     return outcome;
 }
@@ -393,11 +458,8 @@ static void test_view__reads_findings_itself_and_may_take_any_result(void **stat
     static const char details[] = HIGH("\"CVE-1 a\"");
     struct catalog_fixture *fixture = *state;
     const struct digest image = PUSH("web", .tag = "1.0");
-    struct scan_asker asker = {.answer = answer_with};
-    json_t *findings;
+    struct scan_asker asker = {.answer = answer_with, .data = report_open(fixture, details)};
 
-    assert_int_equal(scan_findings_parse(text_of(details), &findings), OK);
-    asker.data = findings;
     scanner_cover(fixture, "**");
     query_guard_with(fixture, SCANNER_KEYS, NO_HIGH);
     (void)scanner_hand_in_blob(fixture, &image, details);
@@ -407,7 +469,7 @@ static void test_view__reads_findings_itself_and_may_take_any_result(void **stat
     query_expect_code("not covered", decide_for_view(fixture, asker), "SCAN_MISSING");
     asker.takes_any_result = true;
     query_expect_code("any result", decide_for_view(fixture, asker), TOO_MANY);
-    json_decref(findings);
+    scan_report_close(asker.data);
 }
 
 static void test_result__of_an_old_worker_is_refused_with_a_command_for_its_image(void **state)
@@ -423,6 +485,7 @@ static void test_result__of_an_old_worker_is_refused_with_a_command_for_its_imag
     query_open(fixture, (struct query){.kind = KIND_PROMOTE}, &plan);
     plan.promotion.id = text_of("requested before the scan");
     gate_answer(&plan.input, &outcome);
+    outcome_to_words(&plan.txn, &plan.promotion, &outcome);
     query_close(&plan);
     query_expect_code("an old worker", outcome, "SCAN_INCOMPLETE");
     query_expect_digest(outcome.next, &image);
@@ -611,17 +674,18 @@ static void test_doctor__lists_each_scanner_and_each_entry_that_cannot_work(void
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SHOP_TEST(test_vex__excuses_only_what_a_statement_is_about),
-        SHOP_TEST(test_vex__about_an_index_excuses_only_the_right_image),
-        SHOP_TEST(test_vex__excuses_nothing_if_there_is_more_than_can_be_read),
-        SHOP_TEST(test_vex__of_an_index_is_awaited_like_evidence_of_the_image),
-        SHOP_TEST(test_settings__ignore_and_deny_an_advisory_or_its_cves),
+        BOTH_LEVELS(test_vex__excuses_only_what_a_statement_is_about),
+        SHOP_TEST(test_vex__that_is_too_long_is_named_whichever_report_stops_the_image),
+        BOTH_LEVELS(test_vex__about_an_index_excuses_only_the_right_image),
+        BOTH_LEVELS(test_vex__excuses_nothing_if_there_is_more_than_can_be_read),
+        BOTH_LEVELS(test_vex__of_an_index_is_awaited_like_evidence_of_the_image),
+        BOTH_LEVELS(test_settings__ignore_and_deny_an_advisory_or_its_cves),
         SHOP_TEST(test_refusal__names_an_unsigned_report_among_other_attachments),
         SHOP_TEST(test_scanners__each_have_their_say),
         cmocka_unit_test(test_result__that_is_not_current_is_awaited_with_its_own_cause),
-        SHOP_TEST(test_view__reads_findings_itself_and_may_take_any_result),
+        BOTH_LEVELS(test_view__reads_findings_itself_and_may_take_any_result),
         SHOP_TEST(test_result__of_an_old_worker_is_refused_with_a_command_for_its_image),
-        SHOP_TEST(test_entry__has_each_report_and_each_exception_once),
+        BOTH_LEVELS(test_entry__has_each_report_and_each_exception_once),
         SHOP_TEST(test_entries__say_whose_reports_decided_about_an_index),
         SHOP_TEST(test_entries__are_of_scan_gates_and_name_what_those_leave_out),
         cmocka_unit_test(test_pipeline__refuses_old_workers_only_in_an_enforced_gate),

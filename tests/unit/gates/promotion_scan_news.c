@@ -1,13 +1,21 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
+#include "promotion/changes/exception_commands.h"
 #include "promotion/lifecycle/watch.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/scans/scan_changes.h"
 #include "promotion/scans/scan_marks.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/replay.h"
+#include "store/catalog/scans/exceptions.h"
+#include "store/catalog/scans/scan_commands.h"
+#include "store/catalog/scans/scanners.h"
 #include "store/catalog/table.h"
 #include "tests/lib/registry_scan_fixture.h"
+#include "tests/lib/report_fixture.h"
 
 /* Who is told of a scanner's new result, and how often. */
 
@@ -57,6 +65,73 @@ static struct digest scanned(struct catalog_fixture *fixture, const char *reposi
 
     scanner_find(fixture, &image, HIGH("\"CVE-1 old\""));
     return image;
+}
+
+/* As a node proposes a result from LEVEL_8 on: as a blob, with the changes in the command. */
+static void find_with_news(struct catalog_fixture *fixture, const struct digest *image,
+                           const char *before, const char *now)
+{
+    struct scan_report *reports[] = {report_open(fixture, before), report_open(fixture, now)};
+    json_t *changes = scan_changes(NULL, reports[0], reports[1]);
+    struct buffer command = fixture_command(), news = fixture_command();
+    const struct scanner_record scanner = {
+        .name = text_of("trivy"), .tool = SCANNER_TRIVY, .key = text_of("key")};
+    static const uint64_t holders[] = {1, 2};
+    const struct scan_blob blob = {
+        digest_of_text(now), strlen(now), 0, {holders, 2, fixture->time_ms, BYTES_NONE}};
+    struct command_id id = fixture_id(fixture);
+
+    json_write(&news, changes);
+    command_scan_stored(
+        &command, &id, scanner.name, &scanner, image,
+        &(struct kept_result){.database_ms = fixture->time_ms, .details = text_of("{}")}, &blob,
+        buffer_view(&news));
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    buffer_release(&news);
+    json_decref(changes);
+    scan_report_close(reports[0]);
+    scan_report_close(reports[1]);
+}
+
+static void except(struct catalog_fixture *fixture, const char *id, const char *package)
+{
+    const struct exception_record exception = {.name = text_of(id),
+                                               .vulnerability = text_of(id),
+                                               .repositories = text_of("dev/**"),
+                                               .package = text_of(package),
+                                               .reason = text_of("unused"),
+                                               .until_ms = fixture->time_ms + HOUR_MS};
+    struct buffer command = fixture_command();
+    struct command_id command_id = fixture_id(fixture);
+
+    command_exception_put(&command, &command_id, text_of("admin"), &exception);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+static void test_found__names_the_exception_by_the_rule_of_its_level(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = runnable_image(fixture, "dev/shop/web", "web", "1.0");
+
+    scanner_cover(fixture, "**");
+    except(fixture, "CVE-1", "a");
+    except(fixture, "CVE-2", "pkg:npm/a");
+    find_with_news(fixture, &image, HIGH(""), HIGH("\"CVE-1 a\",\"CVE-2 a\""));
+    assert_int_equal(found(fixture, "CVE-"), 2);
+    assert_int_equal(found(fixture, "\"exception\""), 1);
+    assert_int_equal(found(fixture, "\"name\":\"CVE-1\""), 1);
+
+    shop_announce(fixture, 1, LEVEL_12);
+    shop_announce(fixture, 2, LEVEL_12);
+    except(fixture, "GHSA-3", "pkg:npm/a");
+    except(fixture, "CVE-4", "pkg:deb/debian/a");
+    find_with_news(
+        fixture, &image, HIGH(""),
+        "{\"aliases\":{\"GHSA-3\":[\"CVE-3\"]},\"vulnerabilities\":{\"high\":{\"fixable\":["
+        "\"GHSA-3 pkg:npm/a@1\",\"CVE-4 pkg:npm/a@1\"]}}}");
+    assert_int_equal(found(fixture, "\"purl\":\"pkg:npm/a@1\""), 2);
+    assert_int_equal(found(fixture, "\"exception\""), 2);
+    assert_int_equal(found(fixture, "\"name\":\"GHSA-3\""), 1);
 }
 
 static void test_found__once_for_each_vulnerability_and_stage(void **state)
@@ -244,6 +319,8 @@ static void test_refused__once_and_approvals_stay(void **state)
     assert_int_equal(promotion_watch_evaluations(watch), evaluations);
 
     scanner_find(fixture, &image, HIGH("\"CVE-1 a\""));
+    assert_int_equal(due(fixture, watch), 0); /* No node has read the report yet. */
+    (void)evidence_ask(fixture, "g");
     assert_int_equal(due(fixture, watch), 1);
     assert_int_equal(shop_commit(fixture, "A").status, ERROR_GATE);
     assert_int_equal(told(fixture, "promotion.refused", "CVE-1"), 1);
@@ -263,6 +340,15 @@ static int earlier_setup(void **state)
     return 0;
 }
 
+/* At this level, the fixture hands in results without blobs, which apply compares itself. */
+static int inline_setup(void **state)
+{
+    *state = memory_zero(sizeof(struct catalog_fixture));
+    shop_open_at(*state, LEVEL_11);
+    return 0;
+}
+
+#define INLINE_TEST(name)  cmocka_unit_test_setup_teardown(name, inline_setup, shop_teardown)
 #define EARLIER_TEST(name) cmocka_unit_test_setup_teardown(name, earlier_setup, shop_teardown)
 #define SHOP_TEST(name)    cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 
@@ -271,10 +357,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         EARLIER_TEST(test_found__once_for_each_vulnerability_and_stage),
         EARLIER_TEST(test_found__in_an_index_and_again_after_months),
-        SHOP_TEST(test_found__once_for_each_repository_and_again_when_it_gets_worse),
-        SHOP_TEST(test_found__many_are_summed_up),
-        SHOP_TEST(test_found__in_an_index_and_again_after_months),
-        SHOP_TEST(test_found__not_what_a_long_result_only_counted),
+        INLINE_TEST(test_found__once_for_each_repository_and_again_when_it_gets_worse),
+        INLINE_TEST(test_found__many_are_summed_up),
+        INLINE_TEST(test_found__in_an_index_and_again_after_months),
+        INLINE_TEST(test_found__not_what_a_long_result_only_counted),
+        INLINE_TEST(test_found__names_the_exception_by_the_rule_of_its_level),
         SHOP_TEST(test_refused__once_and_approvals_stay),
     };
 

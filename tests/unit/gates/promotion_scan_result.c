@@ -2,12 +2,13 @@
 
 #include "base/json.h"
 #include "base/memory.h"
-#include "promotion/evidence/advisories.h"
-#include "promotion/evidence/refusal.h"
 #include "promotion/evidence/report.h"
-#include "promotion/evidence/scan_blobs.h"
-#include "promotion/evidence/scan_gaps.h"
 #include "promotion/evidence/scan_result.h"
+#include "promotion/reports/scan_builder.h"
+#include "promotion/reports/scan_gaps.h"
+#include "promotion/reports/scan_report.h"
+#include "promotion/reports/severity.h"
+#include "promotion/scans/migrations/former_result.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/quoted_json.h"
 
@@ -64,34 +65,106 @@ static enum error reduce(struct scan_run run, const char *report, struct scan_re
     return error;
 }
 
-static void test_scan_result__keeps_all_that_is_read_of_a_report(void **)
+/* The blob and the summary of a report as an attached one gets them. The caller owns both. */
+static json_t *read_whole(const json_t *report, struct buffer *blob)
 {
-    static const char *const cases[][2] = {{"trivy", OF_TRIVY(ONE "," TWO)}, {"grype", of_grype}};
+    json_t *summary = json_object();
+    struct scan_builder builder;
+
+    scan_builder_open(&builder);
+    report_vulnerabilities(NULL, report, &builder, summary);
+    assert_int_equal(scan_builder_close(&builder, blob, summary, NULL), OK);
+    return summary;
+}
+
+/* A title ends between its characters of two and of four bytes. */
+#define FORTY "0123456789 123456789 123456789 123456789"
+#define LONG                                                                                       \
+    FORTY FORTY FORTY "0123456789 123456789 123456789 1234567\xc3\xa4\xf0\x9f\x90\x9b" FORTY       \
+                      "unread"
+
+/* They have each member that the tools write for a finding. */
+static const char full_of_trivy[] =
+    "{'SchemaVersion': 2, 'ArtifactName': 'unread', 'Results': [{'Target': 'usr/bin/shop', "
+    "'Class': 'lang-pkgs', 'Type': 'gobinary', 'Packages': [{'ID': 'unread', 'Name': "
+    "'shop.example/web', "
+    "'Version': 'v1.0.0', 'Relationship': 'root', 'DependsOn': ['unread'], "
+    "'Identifier': {'PURL': 'pkg:golang/shop.example/web@v1.0.0', 'UID': 'unread'}}], "
+    "'Vulnerabilities': [{'VulnerabilityID': 'CVE-1', 'VendorIDs': ['GHSA-1'], 'PkgName': "
+    "'stdlib', "
+    "'PkgIdentifier': {'PURL': 'pkg:golang/stdlib@v1.22.0'}, 'InstalledVersion': 'v1.22.0', "
+    "'FixedVersion': '1.21.9, 1.22.2', 'Status': 'fixed', 'Layer': {'DiffID': 'unread'}, "
+    "'SeveritySource': 'bitnami', 'PrimaryURL': 'https://a.example/1', 'Description': '" LONG "', "
+    "'Severity': 'HIGH', 'CweIDs': ['unread'], 'VendorSeverity': {'nvd': 3}, 'References': "
+    "['unread'], "
+    "'CVSS': {'nvd': {'V2Score': 5}, 'bitnami': {'V3Score': 7.5}}}]}, "
+    "{'Target': 'Java', 'Class': 'lang-pkgs', 'Type': 'jar', 'Packages': [{'Name': 'shop:cart', "
+    "'Version': '1', 'FilePath': 'app/cart.jar', 'Identifier': {'PURL': "
+    "'pkg:maven/shop/cart@1'}}], "
+    "'Vulnerabilities': [{'VulnerabilityID': 'CVE-2', 'PkgName': 'org.yaml:snakeyaml', "
+    "'PkgPath': 'app/yaml.jar', 'InstalledVersion': '1.30', 'Title': 'A flaw', 'Severity': "
+    "'UNKNOWN', "
+    "'VendorSeverity': {'ghsa': 2}, 'CVSS': {'ghsa': {'V3Vector': "
+    "'CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H'}}}, {'VulnerabilityID': 'CVE-3', "
+    "'VendorSeverity': {'ghsa': 2}}]}, "
+    "{'Target': 'web (redhat 9)', 'Class': 'os-pkgs', 'Type': 'redhat', 'Packages': [{'Name': "
+    "'zlib', "
+    "'Epoch': 1, 'Version': '1.2', 'Release': '3.el9'}]}]}";
+static const char full_of_grype[] =
+    "{'distro': {'name': 'debian', 'idLike': ['unread']}, 'source': {'type': 'unread'}, 'matches': "
+    "["
+    "{'vulnerability': {'id': 'GHSA-1', 'dataSource': 'https://a.example/1', 'severity': "
+    "'Unknown', "
+    "'urls': ['unread'], 'cvss': [], 'epss': [{'cve': 'unread'}], 'risk': 0.1, "
+    "'fix': {'versions': ['1.21.9', '1.22.2'], 'state': 'fixed'}, "
+    "'advisories': [{'id': 'DSA-1', 'link': 'unread'}]}, "
+    "'relatedVulnerabilities': [{'id': 'CVE-1', 'severity': 'High', 'description': '" LONG "', "
+    "'cvss': [{'version': '2.0', 'metrics': {'baseScore': 5}}, "
+    "{'version': '3.1', 'metrics': {'baseScore': 7.5, 'impactScore': 3}}]}], "
+    "'matchDetails': [{'type': 'unread'}], 'artifact': {'id': 'unread', 'name': 'stdlib', "
+    "'version': 'go1.22.0', 'type': 'go-module', 'purl': 'pkg:golang/stdlib@1.22.0', 'cpes': "
+    "['unread'], "
+    "'locations': [{'path': '/usr/bin/shop', 'layerID': 'unread'}], "
+    "'metadata': {'mainModule': 'shop.example/web', 'h1Digest': 'unread'}}}, "
+    "{'vulnerability': {'id': 'CVE-2', 'severity': 'Low', 'description': 'A flaw', "
+    "'cvss': [{'version': '3.1', 'metrics': {'baseScore': 2.5}}], 'fix': {'state': 'wont-fix'}}, "
+    "'artifact': {'name': 'snakeyaml', 'version': '1.30', 'type': 'java-archive', 'locations': "
+    "[{'path': '/app.jar', 'accessPath': '/app.jar'}], 'metadata': {'virtualPath': "
+    "'/app.jar:yaml.jar'}}}]}";
+
+static void test_scan_result__the_trimmed_report_has_the_findings_of_the_whole(void **)
+{
+    static const char *const cases[][2] = {{"trivy", full_of_trivy}, {"grype", full_of_grype}};
 
     for (size_t i = 0; i < 2; i++) {
-        const struct scan_run run = run_of(cases[i][0]);
-        json_t *report = json_loads(cases[i][1], 0, NULL), *whole = json_object();
-        json_t *statement = statement_of(run, cases[i][1]);
-        char *text = json_dumps(statement, 0);
+        struct scan_run run = run_of(cases[i][0]);
+        json_t *report = quoted_json(cases[i][1]), *statement;
         struct scan_reduced result;
-        struct refusal refusal;
+        struct buffer whole;
+        char *text;
 
-        assert_null(strstr(text, "long"));
-        assert_int_equal(reduce(run, cases[i][1], &result), OK);
+        run.report = report;
+        statement = scan_result_statement(&run);
+        text = json_dumps(statement, 0);
+        assert_null(strstr(text, "unread"));
+        assert_int_equal(scan_result_read(statement, &run.subject, &result, NULL), OK);
         assert_string_equal(result.tool, cases[i][0]);
         assert_string_equal(result.tool_version, "0.70.0");
         assert_string_equal(result.system, "debian 12.1");
         assert_true(result.database_ms == 1000000 && result.n_packages == 103);
         assert_true(digest_equal(&result.packages, &run.packages));
-        assert_int_equal(report_vulnerabilities(NULL, report, whole, &refusal), OK);
-        assert_int_equal(json_object_del(result.details, "time"), 0);
-        assert_int_equal(json_object_del(result.details, "dbTime"), 0);
-        assert_int_equal(json_object_del(result.details, "advisories"), 0);
-        assert_true(json_equal(whole, result.details));
+        json_decref(read_whole(report, &whole));
+        assert_string_equal(buffer_string(&result.report), buffer_string(&whole));
+        for (const char *const *part =
+                 (const char *const[]){"usr/bin/shop", "shop.example/web", FORTY, "7.5",
+                                       "https://a.example/1", "1.21.9", "1.22.2", NULL};
+             *part != NULL; part++) {
+            assert_non_null(strstr(buffer_string(&whole), *part));
+        }
         free(text);
+        buffer_release(&whole);
+        scan_reduced_release(&result);
         json_decref(statement);
-        json_decref(result.details);
-        json_decref(whole);
         json_decref(report);
     }
 }
@@ -102,9 +175,9 @@ static bool has_findings_of_one_and_two(struct scan_run run, const char *report)
 
     assert_int_equal(reduce(run_of("trivy"), OF_TRIVY(ONE "," TWO), &first), OK);
     assert_int_equal(reduce(run, report, &second), OK);
-    json_decref(first.details);
-    json_decref(second.details);
-    return digest_equal(&first.findings, &second.findings);
+    scan_reduced_release(&first);
+    scan_reduced_release(&second);
+    return digest_equal(&first.fingerprint, &second.fingerprint);
 }
 
 static void test_scan_result__the_fingerprint_is_of_the_findings_alone(void **)
@@ -122,30 +195,6 @@ static void test_scan_result__the_fingerprint_is_of_the_findings_alone(void **)
     assert_false(has_findings_of_one_and_two(later, OF_TRIVY(ONE "," TWO)));
 }
 
-static void test_scan_result__advisories_are_only_in_the_blob(void **)
-{
-    json_t *set = json_object();
-    struct buffer findings, summary;
-    struct scan_reduced result;
-    struct digest without;
-
-    assert_int_equal(reduce(run_of("trivy"), OF_TRIVY(ONE "," TWO), &result), OK);
-    advisories_unpack(set, json_object_get(result.details, "advisories"));
-    assert_quoted_members("set", set, "{'CVE-1': {'title': 'long'}, 'CVE-2': {'title': 'long'}}");
-    buffer_init(&findings, SCAN_BLOB_MAX);
-    buffer_init(&summary, SCAN_BLOB_MAX);
-    scan_blobs_split(result.details, &findings, &summary);
-    assert_non_null(strstr(buffer_string(&findings), "advisories"));
-    assert_null(strstr(buffer_string(&summary), "advisories"));
-    json_object_del(result.details, "advisories");
-    scan_fingerprint(result.details, &without);
-    assert_true(digest_equal(&without, &result.findings));
-    buffer_release(&findings);
-    buffer_release(&summary);
-    json_decref(result.details);
-    json_decref(set);
-}
-
 static void test_scan_result__gaps_are_part_of_the_fingerprint(void **)
 {
     json_t *gaps = json_array();
@@ -157,11 +206,11 @@ static void test_scan_result__gaps_are_part_of_the_fingerprint(void **)
     assert_int_equal(reduce(run, OF_TRIVY(ONE), &whole), OK);
     scan_gaps_add(gaps, SCAN_GAP_UNREAD_SYSTEM, "no packages");
     assert_int_equal(reduce(run, OF_TRIVY(ONE), &incomplete), OK);
-    assert_int_equal(scan_gaps_of(whole.details, true), 0);
-    assert_int_equal(scan_gaps_of(incomplete.details, true), SCAN_GAP_BIT(SCAN_GAP_UNREAD_SYSTEM));
-    assert_false(digest_equal(&whole.findings, &incomplete.findings));
-    json_decref(whole.details);
-    json_decref(incomplete.details);
+    assert_int_equal(scan_gaps_of(whole.summary, true), 0);
+    assert_int_equal(scan_gaps_of(incomplete.summary, true), SCAN_GAP_BIT(SCAN_GAP_UNREAD_SYSTEM));
+    assert_false(digest_equal(&whole.fingerprint, &incomplete.fingerprint));
+    scan_reduced_release(&whole);
+    scan_reduced_release(&incomplete);
     json_array_append_new(gaps, json_pack("{s:s}", "reason", "of_a_later_version"));
     assert_int_equal(reduce(run, OF_TRIVY(ONE), &whole), ERROR_INVALID);
     json_decref(gaps);
@@ -175,10 +224,11 @@ static void test_report__keeps_the_end_of_life_that_it_admits(void **)
         OF_TRIVY(ONE)};
 
     for (size_t i = 0; i < 3; i++) {
-        json_t *report = json_loads(reports[i], 0, NULL), *details = json_object();
-        struct refusal refusal;
+        json_t *report = json_loads(reports[i], 0, NULL), *details;
+        struct buffer blob;
 
-        assert_int_equal(report_vulnerabilities(NULL, report, details, &refusal), OK);
+        details = read_whole(report, &blob);
+        buffer_release(&blob);
         assert_int_equal(scan_gaps_of(details, false),
                          i < 2 ? SCAN_GAP_BIT(SCAN_GAP_END_OF_LIFE) : 0);
         json_decref(details);
@@ -194,9 +244,9 @@ static void test_scan_result__without_packages_it_is_about_nothing(void **)
     run.n_packages = 0;
     run.system = "evil\x1b[2J";
     assert_int_equal(reduce(run, OF_TRIVY(""), &result), OK);
-    assert_non_null(json_member_string(result.details, "nothing"));
+    assert_non_null(json_member_string(result.summary, "nothing"));
     assert_string_equal(result.system, "evil?[2J");
-    json_decref(result.details);
+    scan_reduced_release(&result);
 }
 
 static void test_scan_result__packages_without_a_system_are_something(void **)
@@ -205,8 +255,8 @@ static void test_scan_result__packages_without_a_system_are_something(void **)
 
     assert_int_equal(
         reduce(run_of("grype"), "{\"distro\":{\"name\":\"\"},\"matches\":[]}", &result), OK);
-    assert_null(json_object_get(result.details, "nothing"));
-    json_decref(result.details);
+    assert_null(json_object_get(result.summary, "nothing"));
+    scan_reduced_release(&result);
 }
 
 static void test_scan_result__other_images_and_reports_are_refused(void **)
@@ -220,7 +270,7 @@ static void test_scan_result__other_images_and_reports_are_refused(void **)
     assert_int_equal(reduce(run, OF_TRIVY("{}"), &result), ERROR_INVALID);
     run.subject = digest_of_text("another");
     assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), ERROR_DENIED);
-    assert_null(result.details);
+    assert_null(result.summary);
 }
 
 static void test_scan_result__every_changed_byte_of_an_envelope_is_refused(void **)
@@ -288,30 +338,105 @@ static void test_scan_result__each_member_is_checked(void **)
         if (scan_result_read(statement, &run.subject, &result, &why) != rows[i].error) {
             fail_msg("%s: %s", rows[i].member, rows[i].value);
         }
-        json_decref(result.details);
+        scan_reduced_release(&result);
         json_decref(statement);
     }
 }
 
-static void test_scan_result__the_lists_of_packages_are_optional_and_limited(void **)
+/* Appends "NAME VERSION, " for each package of the result. Returns whether the list is whole. */
+static bool list_packages(const char *tool, const char *report, const char *installed,
+                          struct buffer *out)
 {
-    char *names = memory_zero(SCAN_INSTALLED_MAX + 2);
-    struct scan_run run = run_of("trivy");
+    struct scan_run run = run_of(tool);
     struct scan_reduced result;
+    struct scan_report *read;
+    bool is_whole;
 
-    run.packages = (struct digest){};
-    assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), OK);
-    assert_int_equal(result.packages.algorithm, 0);
-    assert_true(bytes_equal_string(result.installed, SCAN_INSTALLED_CUT));
-    json_decref(result.details);
+    run.installed = installed;
+    assert_int_equal(reduce(run, report, &result), OK);
+    read = scan_report_open(buffer_view(&result.report));
+    buffer_clear(out);
+    for (size_t i = 0; i < read->n_packages; i++) {
+        buffer_print(out, "%s %s, ", read->packages[i].name, read->packages[i].version);
+    }
+    is_whole = json_is_true(json_object_get(result.summary, "listsPackages"));
+    scan_report_close(read);
+    scan_reduced_release(&result);
+    return is_whole;
+}
 
-    run.installed = memset(names, 'a', SCAN_INSTALLED_MAX);
-    assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), OK);
-    assert_int_equal(result.installed.size, SCAN_INSTALLED_MAX);
-    json_decref(result.details);
-    names[SCAN_INSTALLED_MAX] = 'a';
-    assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), ERROR_INVALID);
-    free(names);
+static void test_scan_result__installed_packages_are_spelled_as_in_findings(void **)
+{
+    struct buffer list;
+
+    buffer_init(&list, 1000);
+    assert_true(list_packages("trivy", OF_TRIVY(ONE), "libssl3\t1:3.0\nshop:cart\t1\n", &list));
+    assert_string_equal(buffer_string(&list), "shop:cart 1, libssl3 3.0, ");
+    assert_true(
+        list_packages("grype", of_grype, "libssl3\t3.0\nlibssl3\t3.1\nshop:cart\t1\n", &list));
+    assert_string_equal(buffer_string(&list), "cart 1, libssl3 3.1, libssl3 3.0, ");
+    /* A worker of 0.11 has cut its list, and an earlier one sends none. */
+    assert_false(list_packages("trivy", OF_TRIVY(""), "zlib\t1\n\t\n", &list));
+    assert_string_equal(buffer_string(&list), "zlib 1, ");
+    assert_false(list_packages("trivy", OF_TRIVY(""), NULL, &list));
+    buffer_release(&list);
+}
+
+/* A report with n copies of the first match of Grype, whose reports are the longer ones, each about
+ * a package of its own. */
+static json_t *multiplied(size_t n)
+{
+    json_t *report = quoted_json(full_of_grype), *matches = json_object_get(report, "matches");
+    json_t *model = json_incref(json_array_get(matches, 0));
+
+    json_object_set_new(json_object_get(model, "vulnerability"), "description", json_string(LONG));
+    json_object_set_new(json_object_get(model, "vulnerability"), "severity", json_string("High"));
+    json_array_clear(matches);
+    for (size_t i = 0; i < n; i++) {
+        json_t *copy = json_deep_copy(model);
+
+        json_object_set_new(json_object_get(copy, "artifact"), "purl",
+                            json_sprintf("pkg:golang/%0150zu@1.22.0", i));
+        json_array_append_new(matches, copy);
+    }
+    json_decref(model);
+    return report;
+}
+
+static void test_scan_result__20000_findings_fit_and_too_many_are_refused_whole(void **)
+{
+    uint8_t private_key[SIGNATURE_KEY_SIZE], public_key[SIGNATURE_KEY_SIZE];
+    struct scan_run run = run_of("grype");
+    json_t *report = multiplied(20000), *statement, *read, *matches;
+    struct scan_reduced result;
+    struct buffer envelope;
+    struct reason why;
+
+    signature_make_key(private_key, public_key);
+    run.report = report;
+    statement = scan_result_statement(&run);
+    buffer_init(&envelope, SCAN_ENVELOPE_MAX);
+    assert_int_equal(scan_envelope_sign(statement, private_key, &envelope, &why), OK);
+    assert_int_equal(scan_envelope_open(buffer_view(&envelope),
+                                        bytes_of(public_key, sizeof public_key), &read, &why),
+                     OK);
+    assert_int_equal(scan_result_read(read, &run.subject, &result, &why), OK);
+    assert_int_equal(scan_summary_count(result.summary, severity_of("high"), true), 20000);
+    scan_reduced_release(&result);
+    json_decref(statement);
+
+    matches = json_object_get(report, "matches");
+    for (size_t i = 0; i < 50000; i++) {
+        json_array_append(matches, json_array_get(matches, i));
+    }
+    statement = scan_result_statement(&run);
+    buffer_clear(&envelope);
+    assert_int_equal(scan_envelope_sign(statement, private_key, &envelope, &why), ERROR_TOO_LARGE);
+    assert_non_null(strstr(why.text, "more than 48 MiB"));
+    buffer_release(&envelope);
+    json_decref(statement);
+    json_decref(read);
+    json_decref(report);
 }
 
 /* Frees the statement. */
@@ -385,30 +510,26 @@ static void test_gaps__are_listed_once_and_in_plain_text(void **)
     json_decref(details);
 }
 
-static void test_scan_result__its_summary_has_only_numbers(void **)
+static void test_former_result__has_the_form_of_the_last_release(void **)
 {
-    struct buffer findings, summary;
     struct scan_reduced result;
+    struct digest digest;
     json_t *read;
 
-    buffer_init(&findings, SCAN_BLOB_MAX);
-    buffer_init(&summary, SCAN_BLOB_MAX);
     assert_int_equal(reduce(run_of("trivy"), OF_TRIVY(ONE "," TWO), &result), OK);
-    scan_blobs_split(result.details, &findings, &summary);
-    assert_int_equal(scan_findings_parse(buffer_view(&findings), &read), OK);
+    former_result_make(&result);
+    digest_of(DIGEST_SHA256, buffer_view(&result.report), &digest);
+    assert_true(digest_equal(&digest, &result.digest));
+    read = json_loads(buffer_string(&result.report), 0, NULL);
     assert_quoted_members("findings", read,
-                          "{'time': null, 'dbTime': null, 'arch': 'arm64', "
+                          "{'time': null, 'dbTime': null, 'report': null, 'arch': 'arm64', "
                           "'versions': {'libssl3': ['3.0']}, 'fixes': {'high': ['3.1', '3.2']}}");
-    json_decref(read);
-    assert_int_equal(scan_findings_parse(buffer_view(&summary), &read), OK);
-    assert_quoted_members("summary", read,
-                          "{'aliases': null, 'versions': null, 'fixes': null, 'arch': null}");
-    assert_quoted_members("counts", json_object_get(read, "vulnerabilities"),
+    assert_quoted_members("summary", result.summary,
+                          "{'report': null, 'aliases': null, 'versions': null, 'fixes': null}");
+    assert_quoted_members("counts", json_object_get(result.summary, "vulnerabilities"),
                           "{'high': {'fixable': 2, 'unfixable': 0}}");
     json_decref(read);
-    json_decref(result.details);
-    buffer_release(&findings);
-    buffer_release(&summary);
+    scan_reduced_release(&result);
 }
 
 static void test_signature__needs_a_whole_key_and_a_whole_signature(void **)
@@ -433,9 +554,9 @@ static void test_signature__needs_a_whole_key_and_a_whole_signature(void **)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_scan_result__keeps_all_that_is_read_of_a_report),
+        cmocka_unit_test(test_scan_result__the_trimmed_report_has_the_findings_of_the_whole),
         cmocka_unit_test(test_scan_result__the_fingerprint_is_of_the_findings_alone),
-        cmocka_unit_test(test_scan_result__advisories_are_only_in_the_blob),
+        cmocka_unit_test(test_scan_result__20000_findings_fit_and_too_many_are_refused_whole),
         cmocka_unit_test(test_scan_result__gaps_are_part_of_the_fingerprint),
         cmocka_unit_test(test_report__keeps_the_end_of_life_that_it_admits),
         cmocka_unit_test(test_scan_result__without_packages_it_is_about_nothing),
@@ -443,11 +564,11 @@ int main(void)
         cmocka_unit_test(test_scan_result__other_images_and_reports_are_refused),
         cmocka_unit_test(test_scan_result__every_changed_byte_of_an_envelope_is_refused),
         cmocka_unit_test(test_scan_result__each_member_is_checked),
-        cmocka_unit_test(test_scan_result__the_lists_of_packages_are_optional_and_limited),
+        cmocka_unit_test(test_scan_result__installed_packages_are_spelled_as_in_findings),
         cmocka_unit_test(test_same__each_image_has_its_own_findings),
         cmocka_unit_test(test_same__the_number_of_images_is_limited),
         cmocka_unit_test(test_gaps__are_listed_once_and_in_plain_text),
-        cmocka_unit_test(test_scan_result__its_summary_has_only_numbers),
+        cmocka_unit_test(test_former_result__has_the_form_of_the_last_release),
         cmocka_unit_test(test_signature__needs_a_whole_key_and_a_whole_signature),
     };
 

@@ -1,9 +1,9 @@
 #include "base/error.h"
-#include "promotion/evidence/cvss.h"
 #include "promotion/evidence/evidence.h"
-#include "promotion/evidence/refusal.h"
 #include "promotion/evidence/report.h"
-#include "promotion/evidence/scan_list.h"
+#include "promotion/reports/cvss.h"
+#include "promotion/reports/migrations/former_report.h"
+#include "promotion/reports/scan_builder.h"
 #include "tests/lib/quoted_json.h"
 #include "tests/lib/test.h"
 
@@ -11,7 +11,8 @@
 #include <stdio.h>
 #include <time.h>
 
-/* Scan reports of several tools give one short form; what is not understood is refused. */
+/* Scan reports of several tools, as a node stores them below LEVEL_12; what is not understood is
+ * refused. */
 
 static json_t *parse(const char *text)
 {
@@ -21,17 +22,33 @@ static json_t *parse(const char *text)
     return value;
 }
 
-/* The details as canonical text; NULL: refused with this code. */
-static char *scan(const char *text, const char **code)
+static enum error read_report(const json_t *predicate, const json_t *scanner, json_t *details,
+                              struct reason *why)
+{
+    struct scan_builder builder;
+    struct buffer blob;
+    enum error error;
+
+    scan_builder_open(&builder);
+    report_vulnerabilities(predicate, scanner, &builder, details);
+    error = scan_builder_close(&builder, &blob, details, why);
+    if (error == OK) {
+        former_report_write(buffer_view(&blob), EVIDENCE_DETAILS_MAX, details);
+    }
+    buffer_release(&blob);
+    return error;
+}
+
+/* The details as canonical text; NULL: they are refused as invalid. */
+static char *scan(const char *text)
 {
     json_t *predicate = parse(text), *details = json_object();
     const json_t *scanner = json_object_get(predicate, "scanner");
-    struct refusal refusal = {""};
-    enum error error =
-        report_vulnerabilities(predicate, scanner != NULL ? scanner : predicate, details, &refusal);
+    struct reason why = {""};
+    enum error error = read_report(predicate, scanner != NULL ? scanner : predicate, details, &why);
     char *written = error == OK ? json_dumps(details, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
 
-    *code = refusal.code;
+    assert_true(error == OK || error == ERROR_INVALID);
     json_decref(details);
     json_decref(predicate);
     return written;
@@ -39,8 +56,7 @@ static char *scan(const char *text, const char **code)
 
 static void expect_in(const char *text, const char *const *parts)
 {
-    const char *code;
-    char *written = scan(text, &code);
+    char *written = scan(text);
 
     assert_non_null(written);
     for (; *parts != NULL; parts++) {
@@ -85,11 +101,10 @@ static void test_vulnerabilities__of_in_toto(void **)
 static void test_vulnerabilities__of_one_architecture_tell_it(void **)
 {
     static const char *const arch[] = {"\"arch\":\"amd64\"", NULL};
-    const char *code;
     char *written;
 
     expect_in(GRYPE(OF_ARCH("all") "," OF_ARCH("amd64")), arch);
-    written = scan(GRYPE(OF_ARCH("amd64") "," OF_ARCH("i386")), &code);
+    written = scan(GRYPE(OF_ARCH("amd64") "," OF_ARCH("i386")));
     assert_non_null(written);
     assert_null(strstr(written, "\"arch\""));
     free(written);
@@ -124,25 +139,25 @@ static void test_vulnerabilities__of_osv_scanner(void **)
 {
     static const char *const parts[] = {
         "\"critical\":{\"fixable\":[\"CVE-2021-3121 protobuf\"],\"unfixable\":[]}",
-        "\"aliases\":{\"CVE-2021-3121\":[\"GO-1\",\"GHSA-1\"]}",
+        "\"aliases\":{\"CVE-2021-3121\":[\"GHSA-1\",\"GO-1\"]}",
         "\"unknown\":{\"fixable\":[],\"unfixable\":[\"RUSTSEC-1 serde\"]}", NULL};
-    const char *code;
     char *written;
 
     expect_in(
         "{\"scanner\":{\"result\":{\"results\":[{\"source\":{\"path\":\"go.mod\"},\"packages\":["
         "{\"package\":{\"name\":\"protobuf\",\"version\":\"1.3.1\"},\"vulnerabilities\":["
-        "{\"id\":\"GO-1\"},{\"id\":\"GHSA-1\",\"affected\":[{\"ranges\":[{\"events\":["
+        "{\"id\":\"GO-1\"},{\"id\":\"GHSA-1\",\"affected\":[{\"package\":{\"name\":\"protobuf\"},"
+        "\"ranges\":[{\"events\":["
         "{\"introduced\":\"0\"},{\"fixed\":\"1.3.2\"}]}]}]}],\"groups\":[{\"ids\":[\"GO-1\","
         "\"GHSA-1\"],\"aliases\":[\"CVE-2021-3121\",\"GO-1\"],\"max_severity\":\"9.6\"}]},"
         "{\"package\":{\"name\":\"serde\"},\"vulnerabilities\":[{\"id\":\"RUSTSEC-1\"}],"
         "\"groups\":[{\"ids\":[\"RUSTSEC-1\"],\"max_severity\":\"\"}]}]}]}}}",
         parts);
-    written = scan("{\"scanner\":{\"result\":{\"results\":[],\"experimental_config\":{}}}}", &code);
+    written = scan("{\"scanner\":{\"result\":{\"results\":[],\"experimental_config\":{}}}}");
     assert_non_null(written);
     free(written);
-    assert_null(scan("{\"scanner\":{\"result\":{\"results\":[]}}}", &code));
-    assert_null(scan("{\"scanner\":{\"result\":{\"results\":[{\"check_id\":\"x\"}]}}}", &code));
+    assert_null(scan("{\"scanner\":{\"result\":{\"results\":[]}}}"));
+    assert_null(scan("{\"scanner\":{\"result\":{\"results\":[{\"check_id\":\"x\"}]}}}"));
 }
 
 /* The severity that a report with this one has; ratings is JSON. */
@@ -251,8 +266,8 @@ static void test_vulnerabilities__a_rating_of_more_than_300_characters_is_not_re
 
 static void test_vulnerabilities__count_once_for_each_version(void **)
 {
-    static const char *const trivy[] = {"[\"CVE-1 busybox\",\"CVE-1 busybox@1.37\"]", NULL};
-    static const char *const grype[] = {"[\"CVE-1 avro\",\"CVE-1 avro@1.9.2\"]", NULL};
+    static const char *const trivy[] = {"[\"CVE-1 busybox@1.36\",\"CVE-1 busybox@1.37\"]", NULL};
+    static const char *const grype[] = {"[\"CVE-1 avro@1.11.1\",\"CVE-1 avro@1.9.2\"]", NULL};
 
     expect_in(
         "{\"scanner\":{\"result\":{\"SchemaVersion\":2,\"Results\":[{\"Vulnerabilities\":["
@@ -268,45 +283,6 @@ static void test_vulnerabilities__count_once_for_each_version(void **)
               grype);
 }
 
-/* All of a large report count; packages are named as far as there is room. */
-static void test_vulnerabilities__of_a_large_report_keep_their_ids(void **)
-{
-    json_t *result = json_array(), *details = json_object();
-    json_t *scanner = json_pack("{s:o}", "result", result);
-    struct refusal refusal = {""};
-    const json_t *low, *high;
-    char id[40];
-
-    for (int i = 0; i < 2500; i++) {
-        snprintf(id, sizeof id, "CVE-2026-%d", 10000 + i);
-        json_array_append_new(result, json_pack("{s:s, s:s, s:[{s:s}]}", "id", id, "severity",
-                                                i == 7 ? "high" : "low", "annotations", "package",
-                                                "a-package-with-a-long-name"));
-    }
-    assert_int_equal(report_vulnerabilities(scanner, scanner, details, &refusal), OK);
-    scan_list_fit(details);
-    low = json_object_get(json_object_get(details, "vulnerabilities"), "low");
-    high = json_object_get(json_object_get(details, "vulnerabilities"), "high");
-    assert_int_equal(json_array_size(json_object_get(low, "fixable")), 2499);
-    assert_string_equal(json_string_value(json_array_get(json_object_get(low, "fixable"), 0)),
-                        "CVE-2026-10000");
-    assert_string_equal(json_string_value(json_array_get(json_object_get(high, "fixable"), 0)),
-                        "CVE-2026-10007 a-package-with-a-long-name");
-    assert_true(json_dumpb(details, NULL, 0, JSON_COMPACT) < EVIDENCE_DETAILS_MAX);
-    json_decref(details);
-    json_decref(scanner);
-}
-
-static void test_vulnerabilities__with_an_id_cut_within_a_character_are_text(void **)
-{
-    static const char *const parts[] = {"\"fixable\":[\"000", NULL};
-    char text[300];
-
-    snprintf(text, sizeof text,
-             "{\"scanner\":{\"result\":[{\"id\":\"%059d\xc3\xa4\",\"aliases\":[\"CVE-1\"]}]}}", 0);
-    expect_in(text, parts);
-}
-
 static void test_vulnerabilities__of_another_form_are_refused(void **)
 {
     static const char *const texts[] = {"{}", "{\"scanner\":{}}", "{\"scanner\":{\"result\":{}}}",
@@ -314,10 +290,7 @@ static void test_vulnerabilities__of_another_form_are_refused(void **)
                                         "{\"scanner\":{\"result\":[{\"severity\":[]}]}}"};
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        const char *code;
-
-        assert_null(scan(texts[i], &code));
-        assert_string_equal(code, "PREDICATE_INVALID");
+        assert_null(scan(texts[i]));
     }
 }
 
@@ -342,14 +315,13 @@ static void test_vulnerabilities__of_snyk(void **)
         "\"aliases\":{\"CVE-2023-45853\":[\"SNYK-DEBIAN12-ZLIB-6008963\"]}",
         "\"scanner\":\"pkg:github/snyk/cli\"",
         NULL};
-    const char *code;
 
     expect_in("{\"scanner\":{\"result\":" SNYK "}}", parts);
     /* Signed as it is: one project, or several. */
     expect_in(SNYK, parts);
     expect_in("[" SNYK "," SNYK "]", parts);
-    assert_null(scan("{\"ok\":false,\"error\":\"no token\",\"path\":\"web\"}", &code));
-    assert_null(scan("[" SNYK ",{\"ok\":false,\"error\":\"no token\"}]", &code));
+    assert_null(scan("{\"ok\":false,\"error\":\"no token\",\"path\":\"web\"}"));
+    assert_null(scan("[" SNYK ",{\"ok\":false,\"error\":\"no token\"}]"));
 }
 
 static void test_vulnerabilities__of_clair(void **)
@@ -379,7 +351,6 @@ static void test_vulnerabilities__of_docker_scout_and_gitlab(void **)
     static const char *const gitlab[] = {
         "\"high\":{\"fixable\":[],\"unfixable\":[\"CVE-1 glibc\"]}",
         "\"time\":\"2026-12-20T06:30:00.000Z\"", NULL};
-    const char *code;
 
     expect_in(
         "[{\"purl\":\"pkg:apk/alpine/openssl@3.3.7-r1?os_name=alpine\",\"vulnerabilities\":["
@@ -393,7 +364,7 @@ static void test_vulnerabilities__of_docker_scout_and_gitlab(void **)
         "\"cve\",\"value\":\"CVE-1\"}],\"location\":{\"dependency\":{\"package\":{\"name\":"
         "\"glibc\"},\"version\":\"2.24\"}}}]}",
         gitlab);
-    assert_null(scan("{\"scan\":{\"type\":\"sast\"},\"vulnerabilities\":[]}", &code));
+    assert_null(scan("{\"scan\":{\"type\":\"sast\"},\"vulnerabilities\":[]}"));
 }
 
 /* --- what does not count ---------------------------------------------------------------------- */
@@ -401,13 +372,12 @@ static void test_vulnerabilities__of_docker_scout_and_gitlab(void **)
 static void expect_refusal(const char *text, const char *part)
 {
     json_t *predicate = parse(text), *details = json_object();
-    struct refusal refusal = {""};
+    struct reason why = {""};
 
-    assert_int_equal(
-        report_vulnerabilities(predicate, json_object_get(predicate, "scanner"), details, &refusal),
-        ERROR_DENIED);
-    if (strstr(refusal.why.text, part) == NULL) {
-        fail_msg("%s is not in %s", part, refusal.why.text);
+    assert_int_equal(read_report(predicate, json_object_get(predicate, "scanner"), details, &why),
+                     ERROR_INVALID);
+    if (strstr(why.text, part) == NULL) {
+        fail_msg("%s is not in %s", part, why.text);
     }
     json_decref(details);
     json_decref(predicate);
@@ -440,13 +410,12 @@ static void test_vulnerabilities__a_scanner_that_looked_at_nothing_says_so(void 
     static const char clean[] = "{\"scanner\":{\"result\":{\"Results\":[{\"Target\":\"web (debian "
                                 "12)\",\"Class\":\"os-pkgs\"},"
                                 "{\"Target\":\"/key\",\"Class\":\"secret\"}]}}}";
-    const char *code;
     char *written;
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         expect_in(texts[i], (const char *const[]){"\"nothing\":", NULL});
     }
-    written = scan(clean, &code);
+    written = scan(clean);
     assert_non_null(written);
     assert_null(strstr(written, "nothing"));
     free(written);
@@ -456,9 +425,9 @@ static void test_vulnerabilities__a_scanner_that_looked_at_nothing_says_so(void 
 static json_t *details_of(const char *quoted)
 {
     json_t *report = quoted_json(quoted), *details = json_object();
-    struct refusal refusal;
+    struct reason why = {""};
 
-    if (report_vulnerabilities(report, report, details, &refusal) != OK) {
+    if (read_report(report, report, details, &why) != OK) {
         json_decref(details);
         details = NULL;
     }
@@ -468,7 +437,8 @@ static json_t *details_of(const char *quoted)
 
 #define PROJECT(n, more) "{'ok': true, 'dependencyCount': " #n ", 'vulnerabilities': []" more "}"
 #define OSV(groups)                                                                                \
-    "{'results': [{'packages': [{'vulnerabilities': [{'id': 'A'}], 'groups': [" groups "]}]}]}"
+    "{'results': [{'packages': [{'package': {}, 'vulnerabilities': [{'id': 'A'}], 'groups': "      \
+    "[" groups "]}]}]}"
 #define GITLAB(status)                                                                             \
     "{'scan': {'type': 'container_scanning', 'status': '" status "'}, 'vulnerabilities': []}"
 #define CLAIR(joined)                                                                              \
@@ -521,15 +491,16 @@ static void test_vulnerabilities__keep_their_fixes_and_versions(void **)
         const char *name, *report, *low, *details;
     } rows[] = {
         {"no fix", OF_SNYK(""), "{'unfixable': ['A']}", "{'fixes': null}"},
-        {"an upgrade", OF_SNYK(", 'isUpgradable': true"), "{'fixable': ['A']}", "{'fixes': null}"},
+        {"an upgrade", OF_SNYK(", 'isUpgradable': true"), "{'fixable': ['A']}",
+         "{'fixes': {'low': ['']}}"},
         {"the nearest fix", OF_SNYK(", 'nearestFixedInVersion': '2'"), "{'fixable': ['A']}",
          "{'fixes': {'low': ['2']}}"},
-        {"a fix that is no plain text, first", OF_TRIVY(FIX("A", "<b>") "," FIX("B", "1:2.0~a")),
-         "{'fixable': ['A', 'B']}", "{'fixes': {'low': ['', '1:2.0~a']}}"},
-        {"a fix that is no plain text, last", OF_TRIVY(FIX("A", "2") "," FIX("B", "<b>")),
-         "{'fixable': ['A', 'B']}", "{'fixes': {'low': ['2', '']}}"},
-        {"two versions", OF_TRIVY(AT("1:3.0") "," AT("v4")), "{'unfixable': ['A p', 'A p@v4']}",
-         "{'versions': {'p': ['3.0', '4']}}"},
+        {"a fix for only the second", OF_TRIVY(LOW("A", "") "," FIX("B", "1:2.0~a")),
+         "{'fixable': ['B'], 'unfixable': ['A']}", "{'fixes': {'low': ['1:2.0~a']}}"},
+        {"a range", OF_TRIVY(FIX("A", "2") "," FIX("B", ">= 3")), "{'fixable': ['A', 'B']}",
+         "{'fixes': {'low': ['2', '>= 3']}}"},
+        {"two versions", OF_TRIVY(AT("1:3.0") "," AT("v4")),
+         "{'unfixable': ['A p@v4', 'A p@1:3.0']}", "{'versions': {'p': ['4', '3.0']}}"},
         {"an unknown version after a known one", OF_TRIVY(AT("1") "," AT("")),
          "{'unfixable': ['A p', 'A p']}", "{'versions': {'p': ['1']}}"},
     };
@@ -537,8 +508,6 @@ static void test_vulnerabilities__keep_their_fixes_and_versions(void **)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *details = details_of(rows[i].report);
 
-        assert_quoted_members(rows[i].name, details, rows[i].details);
-        scan_list_fit(details);
         assert_quoted_members(rows[i].name, details, rows[i].details);
         assert_quoted_members(rows[i].name,
                               json_object_get(json_object_get(details, "vulnerabilities"), "low"),
@@ -559,39 +528,12 @@ static void test_vulnerabilities__keep_all_aliases(void **)
         parts);
 }
 
-/* A report has 1,500 vulnerabilities with two ids each. The ids are kept in a short form. */
-static void test_vulnerabilities__of_a_long_report_keep_their_ids_in_short(void **)
-{
-    json_t *result = json_array(), *details = json_object();
-    json_t *scanner = json_pack("{s:o}", "result", result);
-    struct refusal refusal = {""};
-    const json_t *unnamed;
-    char id[40], alias[40];
-
-    for (int i = 0; i < 1500; i++) {
-        snprintf(id, sizeof id, "GHSA-jfh8-%04d-5v3q", i);
-        snprintf(alias, sizeof alias, "CVE-2026-%d", 10000 + i);
-        json_array_append_new(
-            result, json_pack("{s:s, s:s, s:[s]}", "id", id, "severity", "low", "aliases", alias));
-    }
-    assert_int_equal(report_vulnerabilities(scanner, scanner, details, &refusal), OK);
-    scan_list_fit(details);
-    unnamed = json_object_get(details, "unnamed");
-    assert_non_null(
-        strstr(json_string_value(json_object_get(unnamed, "CVE-2026-")), "10000 10001 "));
-    assert_non_null(
-        strstr(json_string_value(json_object_get(unnamed, "GHSA-")), " JFH8-1499-5V3Q "));
-    json_decref(details);
-    json_decref(scanner);
-}
-
-/* A report has 20,000 vulnerabilities. The unimportant ones are only counted, and the others are
- * kept in full. */
+/* A report has 20,000 vulnerabilities. Below LEVEL_12, they are only counted. */
 static void test_vulnerabilities__of_a_huge_report_are_counted(void **)
 {
     json_t *result = json_array(), *details = json_object();
     json_t *scanner = json_pack("{s:o}", "result", result);
-    struct refusal refusal = {""};
+    struct reason why = {""};
     const json_t *lists;
     char id[40], alias[40];
 
@@ -601,97 +543,14 @@ static void test_vulnerabilities__of_a_huge_report_are_counted(void **)
         json_array_append_new(result, json_pack("{s:s, s:s, s:[s]}", "id", id, "severity",
                                                 i == 7 ? "high" : "low", "aliases", alias));
     }
-    assert_int_equal(report_vulnerabilities(scanner, scanner, details, &refusal), OK);
-    scan_list_fit(details);
+    assert_int_equal(read_report(scanner, scanner, details, &why), OK);
     lists = json_object_get(details, "vulnerabilities");
     assert_int_equal(json_integer_value(json_object_get(json_object_get(lists, "low"), "fixable")),
                      19999);
-    assert_int_equal(json_array_size(json_object_get(json_object_get(lists, "high"), "fixable")),
-                     1);
-    assert_int_equal(json_object_size(json_object_get(details, "aliases")), 1);
-    assert_null(json_object_get(details, "unnamed"));
-    assert_true(json_is_true(json_object_get(details, "truncated")));
+    assert_quoted_members("high", json_object_get(lists, "high"), "{'fixable': 1}");
     assert_true(json_dumpb(details, NULL, 0, JSON_COMPACT) < EVIDENCE_DETAILS_MAX);
     json_decref(details);
     json_decref(scanner);
-}
-
-/* Add n findings to a list in in-toto's form, each with a package of its own and a fix. */
-static void add_findings(json_t *list, int n, const char *severity, const char *version)
-{
-    char id[40], package[40];
-
-    for (int i = 0; i < n; i++) {
-        snprintf(id, sizeof id, "CVE-2026-%zu", 10000 + json_array_size(list));
-        snprintf(package, sizeof package, "package-%zu", 10000 + json_array_size(list));
-        json_array_append_new(list,
-                              json_pack("{s:s, s:s, s:[{s:s, s:s, s:s}]}", "id", id, "severity",
-                                        severity, "annotations", "package", package, "version",
-                                        version, "fixedVersion", "1.2.3-4+deb12u5"));
-    }
-}
-
-/* The details as a fact keeps them, which the caller owns. Frees the list. */
-static json_t *fitted(json_t *list)
-{
-    json_t *details = json_object();
-    struct refusal refusal;
-
-    assert_int_equal(report_vulnerabilities(list, list, details, &refusal), OK);
-    scan_list_fit(details);
-    assert_true(json_dumpb(details, NULL, 0, JSON_COMPACT) < EVIDENCE_DETAILS_MAX);
-    json_decref(list);
-    return details;
-}
-
-static const json_t *fixable_of(const json_t *details, const char *severity)
-{
-    return json_object_get(json_object_get(json_object_get(details, "vulnerabilities"), severity),
-                           "fixable");
-}
-
-static void test_vulnerabilities__versions_give_way_to_the_packages_of_severe_ones(void **)
-{
-    json_t *list = json_array(), *details;
-
-    add_findings(list, 1500, "critical", "1.2.3-4+deb12u4");
-    details = fitted(list);
-    assert_quoted_members("details", details, "{'versions': null, 'truncated': null}");
-    assert_string_equal(json_string_value(json_array_get(fixable_of(details, "critical"), 0)),
-                        "CVE-2026-10000 package-10000");
-    json_decref(details);
-}
-
-static void test_vulnerabilities__fixes_take_only_the_room_that_is_left(void **)
-{
-    static const struct {
-        int n_findings;
-        size_t room;
-    } rows[] = {{1000, 8 * 1024 + 64}, {2000, 2 * 1024}};
-
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        json_t *list = json_array(), *details;
-
-        add_findings(list, rows[i].n_findings, "critical", "");
-        details = fitted(list);
-        assert_int_equal(json_array_size(fixable_of(details, "critical")), rows[i].n_findings);
-        assert_in_range(json_dumpb(json_object_get(details, "fixes"), NULL, 0, JSON_COMPACT), 1,
-                        rows[i].room);
-        json_decref(details);
-    }
-}
-
-/* A gate can tell an empty list from one that it cannot see. */
-static void test_vulnerabilities__only_long_lists_become_numbers(void **)
-{
-    json_t *list = json_array(), *details;
-
-    add_findings(list, 4000, "high", "");
-    details = fitted(list);
-    assert_quoted_members("lists", json_object_get(details, "vulnerabilities"),
-                          "{'high': {'fixable': 4000, 'unfixable': []}, "
-                          "'low': {'fixable': [], 'unfixable': []}}");
-    json_decref(details);
 }
 
 /* Seconds of processor time for n groups that name one vulnerability of n versions. */
@@ -702,7 +561,7 @@ static double time_of_groups(int n)
                                 "result", "results", "packages", "package", "name", "x",
                                 "vulnerabilities", "id", "A", "affected", "ranges", "events",
                                 events, "groups", groups);
-    struct refusal refusal = {""};
+    struct reason why = {""};
     clock_t start;
     double time;
 
@@ -712,7 +571,7 @@ static double time_of_groups(int n)
         json_array_append_new(groups, json_pack("{s:[s]}", "ids", "A"));
     }
     start = clock();
-    assert_int_equal(report_vulnerabilities(scanner, scanner, details, &refusal), OK);
+    assert_int_equal(read_report(scanner, scanner, details, &why), OK);
     time = (double)(clock() - start) / CLOCKS_PER_SEC;
     json_decref(details);
     json_decref(scanner);
@@ -736,8 +595,6 @@ int main(void)
         cmocka_unit_test(test_vulnerabilities__with_a_rating_that_cannot_be_read_are_critical),
         cmocka_unit_test(test_cvss__scores_of_the_specifications),
         cmocka_unit_test(test_vulnerabilities__count_once_for_each_version),
-        cmocka_unit_test(test_vulnerabilities__of_a_large_report_keep_their_ids),
-        cmocka_unit_test(test_vulnerabilities__with_an_id_cut_within_a_character_are_text),
         cmocka_unit_test(test_vulnerabilities__of_another_form_are_refused),
         cmocka_unit_test(test_vulnerabilities__of_snyk),
         cmocka_unit_test(test_vulnerabilities__of_clair),
@@ -745,16 +602,12 @@ int main(void)
         cmocka_unit_test(test_vulnerabilities__a_refusal_says_what_was_found),
         cmocka_unit_test(test_vulnerabilities__a_scanner_that_looked_at_nothing_says_so),
         cmocka_unit_test(test_vulnerabilities__keep_all_aliases),
-        cmocka_unit_test(test_vulnerabilities__of_a_long_report_keep_their_ids_in_short),
         cmocka_unit_test(test_vulnerabilities__of_a_huge_report_are_counted),
         cmocka_unit_test(test_vulnerabilities__take_time_by_the_size_of_the_report),
         cmocka_unit_test(test_cvss__a_vector_needs_every_base_metric),
         cmocka_unit_test(test_vulnerabilities__a_rating_of_more_than_300_characters_is_not_read),
         cmocka_unit_test(test_vulnerabilities__a_report_counts_if_any_part_of_it_saw_packages),
         cmocka_unit_test(test_vulnerabilities__keep_their_fixes_and_versions),
-        cmocka_unit_test(test_vulnerabilities__versions_give_way_to_the_packages_of_severe_ones),
-        cmocka_unit_test(test_vulnerabilities__fixes_take_only_the_room_that_is_left),
-        cmocka_unit_test(test_vulnerabilities__only_long_lists_become_numbers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
+#include "tests/lib/outcome_words.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Gates about what an image is made of, where it is, and when it may enter: shape, replicated,
@@ -33,6 +34,7 @@ static const char *judge(struct catalog_fixture *fixture, const char *type, cons
 
     snprintf(name, sizeof name, "%u", (unsigned)fixture->index);
     assert_int_equal(guard(fixture, type, members), OK);
+    shop_set_forward_only(fixture, false); /* So that only the gate refuses. */
     result = shop_create_anew(fixture, name, "prod", "dev/shop/web", tag);
     assert_int_equal(result.status, OK);
     result = shop_commit(fixture, name);
@@ -209,6 +211,7 @@ static void test_window__denied_once(void **state)
     promotion = shop_load(fixture, "A");
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
+    evaluation_to_words(&txn, &promotion, &evaluation);
     catalog_read_end(&txn);
     promotion_destroy(&promotion);
     assert_int_equal(evaluation.result, EVALUATION_WAITING);

@@ -127,6 +127,12 @@ static void test_signers__are_names_and_a_signature_counts_once(void **)
         {SIGNED(2), "", {{"main", "a"}, {"tag", "a"}}, LEVEL_10},
         {SIGNED(2), TOO_FEW, {{"main", "ab"}}},
         {SIGNED(2), TOO_FEW, {{"main", "ab"}, {"main", "ab"}}},
+        /* Two workflows match the same two identities. */
+        {SIGNED(2), TOO_FEW, {{"main", "ab"}, {"lint", "ab"}}},
+        {SIGNED(2), "", {{"main", "ab"}, {"lint", "ab"}}, LEVEL_11},
+        {SIGNED(2) ",'keys':['a','b']", TOO_FEW, {{"main", "abc"}, {"lint", "ab"}}},
+        {SIGNED(2), "", {{"main", "ab"}, {"lint", "ab"}, {"audit", "c"}}},
+        {SIGNED(3), TOO_FEW, {{"main", "ab"}, {"lint", "ab"}, {"audit", "c"}}},
         {SIGNED(1) ",'keys':['b']", "", {{"main", "ab"}}},
         {SIGNED(2) ",'keys':['a','b']", TOO_FEW, {{"main", "a"}, {"audit", "c"}}},
         /* Two repositories call one workflow. */

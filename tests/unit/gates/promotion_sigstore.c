@@ -351,6 +351,8 @@ static const struct row rows[] = {
     {"a key and an unknown log", .is_key = true, .entry = UNKNOWN, .sct = ABSENT},
     {"a key and a right entry", .is_key = true},
     {"a key and a wrong entry", BAD_ENTRY, .is_key = true, .other = SIGNATURE},
+    {"a key and a timestamp of another", "TIMESTAMP_INVALID", .is_key = true, .stamp = OF_ANOTHER},
+    {"a key and an unknown authority", .is_key = true, .stamp = UNKNOWN},
 
     {"no SCT", "SCT_MISSING", .sct = ABSENT},
     {"no SCT and no CT log", .sct = ABSENT, .list = "ctlogs"},

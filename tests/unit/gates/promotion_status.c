@@ -88,6 +88,24 @@ static void test_steps__are_the_missing_checks_of_every_image(void **state)
     json_decref(steps);
 }
 
+static void test_refusal__is_that_of_the_worst_check_of_any_image(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest web = fixture_image(fixture, WEB, "web", "1.0");
+    struct shop_result result;
+
+    (void)fixture_image(fixture, API, "api", "1.0");
+    guard(fixture, STATUS("g", UNIT "," E2E "," LOAD));
+    shop_report_check(fixture, "eve", &web, "e2e", STATUS_FAILURE);
+    shop_report_check(fixture, "eve", &web, "load", STATUS_ERROR);
+    request_both(fixture);
+    result = shop_commit(fixture, "A");
+    assert_string_equal(result.code, "STATUS_FAILED");
+    assert_non_null(strstr(result.text, "check e2e of " WEB " 1.0"));
+    assert_non_null(strstr(result.text, "check load of " WEB " 1.0"));
+    assert_null(strstr(result.text, API));
+}
+
 static bool names_digest(const char *text, const struct digest *digest)
 {
     char start[DIGEST_TEXT_MAX];
@@ -101,8 +119,9 @@ static void test_refusal__names_the_platform_that_was_reported_in_place_of_its_i
 {
     struct catalog_fixture *fixture = *state;
     struct digest api = fixture_image(fixture, API, "api", "1.0"), amd, arm;
-    struct digest index = runnable_index(fixture, WEB, &amd, &arm);
     struct shop_result result;
+
+    (void)runnable_index(fixture, WEB, &amd, &arm);
 
     guard(fixture, STATUS("g", E2E));
     succeed(fixture, &api, "e2e");
@@ -111,7 +130,7 @@ static void test_refusal__names_the_platform_that_was_reported_in_place_of_its_i
     request_both(fixture);
     result = shop_commit(fixture, "A");
     assert_string_equal(result.code, "STATUS_MISSING");
-    assert_true(names_digest(result.text, &index) && names_digest(result.text, &arm));
+    assert_true(strstr(result.text, WEB " 1.0") != NULL && names_digest(result.text, &arm));
     assert_false(names_digest(result.text, &amd));
 }
 
@@ -187,6 +206,28 @@ static void test_commit__keeps_the_reports_that_its_gates_counted(void **)
         buffer_release(&kept);
         fixture_release(&fixture);
     }
+}
+
+static void test_commit__keeps_the_failure_of_a_platform_for_its_index(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct kept_check *checks = memory_alloc(KEPT_CHECKS_MAX * sizeof *checks);
+    struct digest amd, arm, index = runnable_index(fixture, WEB, &amd, &arm);
+    char memory[PROMOTION_ID_SIZE + 1];
+    struct catalog_txn txn;
+    bool is_whole;
+
+    guard(fixture, "{\"id\":\"g\",\"type\":\"status\",\"mode\":\"warn\",\"contexts\":[" E2E "]}");
+    succeed(fixture, &index, "e2e");
+    shop_report_check(fixture, "eve", &arm, "e2e", STATUS_FAILURE);
+    assert_int_equal(shop_create(fixture, "A", "prod", WEB, "1.0").status, OK);
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(kept_checks_load(&txn, shop_id("A", memory), checks, &is_whole), 1);
+    assert_true(digest_equal(&checks[0].digest, &index));
+    assert_int_equal(checks[0].status.state, STATUS_FAILURE);
+    catalog_read_end(&txn);
+    free(checks);
 }
 
 static void test_rollback__keeps_only_the_reports_of_the_gates_that_apply_to_it(void **state)
@@ -278,6 +319,8 @@ int main(void)
         SHOP_TEST(test_refusal__names_the_platform_that_was_reported_in_place_of_its_index),
         SHOP_TEST(test_pass__says_how_many_checks_it_required),
         cmocka_unit_test(test_commit__keeps_the_reports_that_its_gates_counted),
+        SHOP_TEST(test_commit__keeps_the_failure_of_a_platform_for_its_index),
+        SHOP_TEST(test_refusal__is_that_of_the_worst_check_of_any_image),
         SHOP_TEST(test_rollback__keeps_only_the_reports_of_the_gates_that_apply_to_it),
         SHOP_TEST(test_shortfalls__name_a_check_that_no_account_can_report),
         SHOP_TEST(test_settings__have_one_to_sixteen_checks),

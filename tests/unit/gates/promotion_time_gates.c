@@ -93,6 +93,7 @@ static void expect_withdrawal_to_restart_soak(const char *stage)
 
     shop_open(fixture);
     put_three_sources(fixture);
+    shop_set_forward_only(fixture, false);
     image = PUSH("web", .tag = "1.0");
     enter(fixture, "test", QUERY_WEB ":1.0");
     enter(fixture, "qa", QUERY_WEB ":1.0");
@@ -120,6 +121,7 @@ static void test_soak__lets_a_rollback_restore_a_withdrawn_release(void **state)
     const struct digest image = PUSH("web", .tag = "1.0");
 
     query_guard(fixture, "'type':'soak','min':'1h'");
+    shop_set_forward_only(fixture, false);
     fixture->time_ms += HOUR_MS;
     enter(fixture, "prod", QUERY_WEB ":1.0");
     query_withdraw(fixture, "prod", &image);

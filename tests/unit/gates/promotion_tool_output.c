@@ -1,6 +1,7 @@
 /* What common tools write, from the signed statement to the outcome of a gate. */
 
 #include "promotion/evidence/payload.h"
+#include "promotion/evidence/trust_verify.h"
 #include "promotion/record/signed_results.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/evidence_fixture.h"
@@ -36,6 +37,7 @@ static void record(struct catalog_fixture *fixture, struct evidence_facts *facts
 
     assert_int_equal(shop_attach(fixture, QUERY_WEB, "all", &image, &record.evidence), OK);
     for (size_t i = 0; i < facts->n_facts; i++) {
+        record.verifier_revision = facts->facts[i].verifier_revision;
         facts->facts[i].subject = image;
         facts->facts[i].evidence = record.evidence;
         facts->facts[i].trust_revision = finding_trust_number(&record.trust);
@@ -62,7 +64,12 @@ static struct gate_outcome decide(unsigned level, const char *gate, size_t n_sig
     for (; said->type != NULL; said++) {
         add_envelope(&signing, keys, n_signers, *said);
     }
+    assert_int_equal(trust_open(signing.document, 7, &signing.opened, NULL), OK);
+    if (level < LEVEL_12) { /* A node verifies by the rules of its cluster. */
+        signing.opened->verifier_revision = EVIDENCE_LEVEL_12_VERIFIER - 1;
+    }
     assert_int_equal(fixture_verify(&signing), OK);
+    trust_free(signing.opened);
     shop_open_at(&catalog, level);
     query_guard(&catalog, gate);
     record(&catalog, &signing.facts);
@@ -146,6 +153,22 @@ static void test_sbom__files_take_no_room_and_hide_nothing(void **)
                           rows[k].code);
         free(sbom);
     }
+}
+
+static void test_sbom__with_too_many_files_names_the_entry_that_could_match_one(void **)
+{
+    static const char *const gates[] = {DENIES("*evil'},{'purl':'pkg:npm/a"),
+                                        DENIES("pkg:npm/a'},{'purl':'*evil")};
+    char *sbom = sbom_with("{'name':'b'}", true, 10000, "");
+
+    for (size_t i = 0; i < COUNT(gates); i++) {
+        struct gate_outcome outcome =
+            decide(LEVEL_12, gates[i], 1, (struct said[]){{CYCLONEDX, sbom}, {NULL}});
+
+        query_expect_code(gates[i], outcome, "SBOM_TOO_LARGE");
+        query_expect_named(outcome.text, "names for *evil");
+    }
+    free(sbom);
 }
 
 static void test_sbom__that_is_too_large_is_not_replaced_by_another(void **)
@@ -354,6 +377,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_sbom__files_take_no_room_and_hide_nothing),
+        cmocka_unit_test(test_sbom__with_too_many_files_names_the_entry_that_could_match_one),
         cmocka_unit_test(test_sbom__that_is_too_large_is_not_replaced_by_another),
         cmocka_unit_test(test_conditions__read_whole_predicates_only),
         cmocka_unit_test(test_conditions__never_take_the_room_of_summaries),

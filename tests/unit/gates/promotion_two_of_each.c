@@ -10,6 +10,7 @@
 
 #include "node/api/forms/form.h"
 #include "promotion/evaluation/evidence_record.h"
+#include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
 #include "promotion/gates/gate_kinds.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -122,7 +123,7 @@ static void read_chart(struct catalog_fixture *fixture, const struct trial_image
     struct command_id id = fixture_id(fixture);
 
     command_subcharts_record(&command, &id, text_of("caisson"), text_of("shop"), &image->digest,
-                             text_of("{\"subcharts\": []}"));
+                             text_of("{\"subcharts\": []}"), EVIDENCE_VERIFIER_REVISION);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
@@ -139,12 +140,13 @@ static void give_right_back(struct catalog_fixture *fixture, const struct trial_
     shop_user(fixture, "alice", "prod/**", ACTION_APPROVE);
 }
 
-/* Somebody else gets alice's name, with the same permissions. */
+/* Somebody else gets alice's name, with the same permissions and places. */
 static void replace_alice(struct catalog_fixture *fixture, const struct trial_image *image)
 {
     shop_remove_user(fixture, "alice");
     fixture->time_ms += 1000;
     give_right_back(fixture, image);
+    assert_int_equal(shop_reinstate(fixture, "alice"), OK);
 }
 
 /* Names for holds and promotions, which sort by their time. */
@@ -366,12 +368,12 @@ static const struct row rows[] = {
      SIGNED("ci", "t", "predicate": {}), SIGNED("guest", "t", "predicate": {})},
     {"attestation: one condition is not met", JSON("type": "attestation", "predicateType": "t",
          "conditions": [{"pointer": "/by", "value": "gcov"}, {"pointer": "/lines", "op": ">=", "value": 80}]),
-     .list = "conditions", .judges = INDEX_OR_PLATFORMS, "ATTESTATION_DENIED",
+     .list = "conditions", .judges = INDEX_AND_PLATFORMS, "ATTESTATION_DENIED",
      SIGNED("ci", "t", "predicate": {"by": "gcov", "lines": 80}),
      SIGNED("ci", "t", "predicate": {"by": "gcov", "lines": 79})},
     {"attestation: a value in a list", JSON("type": "attestation", "predicateType": "t",
          "conditions": [{"pointer": "/by", "op": "in", "value": ["kcov", "gcov"]}]),
-     .list = "conditions.value", .judges = INDEX_OR_PLATFORMS, "ATTESTATION_DENIED",
+     .list = "conditions.value", .judges = INDEX_AND_PLATFORMS, "ATTESTATION_DENIED",
      SIGNED("ci", "t", "predicate": {"by": "gcov"}), SIGNED("ci", "t", "predicate": {"by": "guess"})},
 
     {"base-image: bases", JSON("type": "base-image", "bases": ["base/alpine", "base/debian"]),
@@ -481,7 +483,7 @@ static const struct row rows[] = {
 
     {"status: one check failed",
      JSON("type": "status", "contexts": [{"name": "unit", "reporter": "ci"}, {"name": "e2e", "reporter": "ci"}]),
-     .list = "contexts", .judges = INDEX_ONLY, "STATUS_FAILED",
+     .list = "contexts", .judges = INDEX_AND_PLATFORMS, "STATUS_FAILED",
      {.checks = {{"ci", "unit", STATUS_SUCCESS}, {"ci", "e2e", STATUS_SUCCESS}}},
      {.checks = {{"ci", "unit", STATUS_SUCCESS}, {"ci", "e2e", STATUS_FAILURE}}}},
     {"status: reporters", JSON("type": "status", "contexts": [{"name": "e2e", "reporters": ["bob", "ci"]}]),
@@ -489,7 +491,7 @@ static const struct row rows[] = {
      {.checks = {{"ci", "e2e", STATUS_SUCCESS}}}, {.checks = {{"eve", "e2e", STATUS_SUCCESS}}}},
     {"status: the later of two reporters decides",
      JSON("type": "status", "contexts": [{"name": "e2e", "reporters": ["bob", "ci"]}]),
-     .list = "contexts.reporters", .judges = INDEX_ONLY, "STATUS_FAILED",
+     .list = "contexts.reporters", .judges = INDEX_AND_PLATFORMS, "STATUS_FAILED",
      {.checks = {{"ci", "e2e", STATUS_FAILURE}, {"bob", "e2e", STATUS_SUCCESS}}},
      {.checks = {{"ci", "e2e", STATUS_SUCCESS}, {"bob", "e2e", STATUS_FAILURE}}}},
 

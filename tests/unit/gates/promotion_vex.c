@@ -12,7 +12,10 @@
 #define HEX    "1b2e3a4f5c6d7e8f901122334455667788990011223344556677889900aabbcc"
 #define OTHERS "2b2e3a4f5c6d7e8f901122334455667788990011223344556677889900aabbcc"
 
-/* The statements of a document with one, as text; or why it does not count. */
+constexpr unsigned FORMER_REVISION = EVIDENCE_LEVEL_12_VERIFIER - 1;
+
+/* The statements of a document with one, as text of the form below LEVEL_12; or why it does not
+ * count. */
 static char *read_one(const char *statement)
 {
     char text[2000];
@@ -28,7 +31,7 @@ static char *read_one(const char *statement)
         statement);
     document = json_loads(text, 0, NULL);
     assert_non_null(document);
-    vex_read(document, subject, details);
+    vex_read(document, subject, FORMER_REVISION, details);
     vex = json_object_get(details, "vex");
     written = json_dumps(json_object_get(vex, "why") != NULL ? json_object_get(vex, "why")
                                                              : json_object_get(vex, "statements"),
@@ -158,34 +161,45 @@ static void test_vex__invalid_documents_say_why(void **)
         "\"ids\":[\"CVE-1\"]");
 }
 
-/* Part of it could say that the image is affected. */
-static void test_vex__a_long_document_is_not_kept_in_part(void **)
+/* Is a document with n short statements kept whole? Otherwise it must be marked, and have none. */
+static bool is_kept(size_t n, uint64_t revision)
 {
     json_t *statements = json_array(), *details = json_object(), *vex;
     json_t *document =
         json_pack("{s:s, s:o}", "timestamp", "2026-01-08T18:02:03Z", "statements", statements);
+    bool is_cut;
 
-    for (int i = 0; i < 2000; i++) {
+    for (size_t i = 0; i < n; i++) {
         json_array_append_new(statements, json_pack("{s:{s:s}, s:s}", "vulnerability", "name",
                                                     "CVE-2026-12345", "status", "fixed"));
     }
-    vex_read(document, NULL, details);
+    vex_read(document, NULL, revision, details);
     vex = json_object_get(details, "vex");
-    assert_true(json_is_true(json_object_get(vex, "cut")));
-    assert_null(json_object_get(vex, "statements"));
+    is_cut = json_is_true(json_object_get(vex, "cut"));
+    assert_int_equal(json_array_size(json_object_get(vex, "statements")), is_cut ? 0 : n);
     json_decref(document);
     json_decref(details);
+    return !is_cut;
+}
+
+/* Part of it could say that the image is affected. */
+static void test_vex__a_long_document_is_not_kept_in_part(void **)
+{
+    assert_true(is_kept(3000, EVIDENCE_VERIFIER_REVISION));
+    assert_false(is_kept(4000, EVIDENCE_VERIFIER_REVISION));
+    assert_true(is_kept(700, FORMER_REVISION));
+    assert_false(is_kept(1000, FORMER_REVISION));
 }
 
 /* What is kept of a document with these statements. The caller owns the details. */
-static json_t *read_document(const char *statements)
+static json_t *read_document(const char *statements, uint64_t revision)
 {
     json_t *subject = quoted_json("{'name': 'dev/shop/web', 'digest': {'sha256': '" HEX "'}}");
     json_t *document = quoted_json("{'timestamp': '2026-01-08T18:02:03Z'}");
     json_t *details = json_object();
 
     json_object_set_new(document, "statements", quoted_json(statements));
-    vex_read(document, subject, details);
+    vex_read(document, subject, revision, details);
     json_decref(document);
     json_decref(subject);
     return details;
@@ -220,12 +234,61 @@ static void test_vex__a_statement_covers_all_of_its_products_and_no_more(void **
         snprintf(text, sizeof text,
                  "[{'vulnerability': 'CVE-1', 'status': '%s', 'products': [%s]}]", rows[i].status,
                  rows[i].products);
-        details = read_document(text);
+        details = read_document(text, FORMER_REVISION);
         kept = json_object_get(json_object_get(details, "vex"), "statements");
         assert_int_equal(json_array_size(kept), 1);
         assert_quoted_members(rows[i].name, json_array_get(kept, 0), rows[i].kept);
         json_decref(details);
     }
+}
+
+#define IN_SHOP "{'@id': 'pkg:golang/shop', 'subcomponents': ['pkg:golang/net@v1']}"
+
+static void test_vex__package_urls_are_kept_whole_and_once(void **)
+{
+    static const struct {
+        const char *status, *products, *purls, *kept;
+    } rows[] = {
+        {"fixed", PARTS("'pkg:deb/debian/a@1%3A2?arch=amd64', 'pkg:npm/a'") ", 'pkg:npm/a'",
+         "['pkg:deb/debian/a@1%3A2?arch=amd64', 'pkg:npm/a']",
+         "{'packages': [0, 1], 'products': [1]}"},
+        {"fixed", "'pkg:oci/web'", "null", "{'packages': null, 'products': null}"},
+        {"affected", PARTS("'pkg:npm/a', 'a file'"), "['pkg:npm/a']",
+         "{'packages': null, 'products': null}"},
+        {"fixed", IN_SHOP, "['pkg:golang/net@v1']",
+         "{'module': 'pkg:golang/shop', 'packages': [0]}"},
+        {"affected", IN_SHOP, "['pkg:golang/net@v1']", "{'module': null, 'packages': [0]}"},
+    };
+    char text[400];
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *details, *vex;
+
+        snprintf(text, sizeof text,
+                 "[{'vulnerability': 'CVE-1', 'status': '%s', 'products': [%s]}]", rows[i].status,
+                 rows[i].products);
+        details = read_document(text, EVIDENCE_VERIFIER_REVISION);
+        vex = json_object_get(details, "vex");
+        snprintf(text, sizeof text, "{'purls': %s, 'inModules': null}", rows[i].purls);
+        assert_quoted_members(rows[i].products, vex, text);
+        assert_int_equal(json_array_size(json_object_get(vex, "statements")), 1);
+        assert_quoted_members(rows[i].products,
+                              json_array_get(json_object_get(vex, "statements"), 0), rows[i].kept);
+        json_decref(details);
+    }
+}
+
+static void test_vex__the_last_release_gets_statements_about_modules_apart(void **)
+{
+    json_t *details =
+        read_document("[{'vulnerability': 'CVE-1', 'status': 'fixed', 'products': [" IN_SHOP "]}]",
+                      FORMER_REVISION);
+    json_t *vex = json_object_get(details, "vex");
+
+    assert_quoted_members("the document", vex, "{'statements': [], 'purls': null}");
+    assert_quoted_members("the statement", json_array_get(json_object_get(vex, "inModules"), 0),
+                          "{'module': 'pkg:golang/shop', 'packages': {'net': ['1']}}");
+    json_decref(details);
 }
 
 #define VALID   "{'vulnerability': 'CVE-1', 'status': 'fixed'}"
@@ -242,7 +305,8 @@ static void test_vex__one_invalid_statement_voids_the_document(void **)
                 {VALID, 0}};
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        json_t *details = read_document(rows[i].statements), *vex = json_object_get(details, "vex");
+        json_t *details = read_document(rows[i].statements, EVIDENCE_VERIFIER_REVISION),
+               *vex = json_object_get(details, "vex");
 
         if (json_array_size(json_object_get(vex, "statements")) != rows[i].n_kept ||
             (json_object_get(vex, "why") == NULL) != (rows[i].n_kept > 0)) {
@@ -262,6 +326,8 @@ int main(void)
         cmocka_unit_test(test_vex__invalid_documents_say_why),
         cmocka_unit_test(test_vex__a_long_document_is_not_kept_in_part),
         cmocka_unit_test(test_vex__a_statement_covers_all_of_its_products_and_no_more),
+        cmocka_unit_test(test_vex__package_urls_are_kept_whole_and_once),
+        cmocka_unit_test(test_vex__the_last_release_gets_statements_about_modules_apart),
         cmocka_unit_test(test_vex__one_invalid_statement_voids_the_document),
     };
 

@@ -6,13 +6,34 @@
 #include "promotion/record/findings.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "tests/lib/finding_fixture.h"
+#include "tests/lib/report_fixture.h"
 
 /* The gate "vulnerabilities": which reports count, what they name, and what excuses it. */
 
-#define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define BAD(gate)       assert_int_equal(evidence_guard(fixture, KEYS, gate), ERROR_INVALID)
+#define SHOP_TEST(name)   cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
+#define FORMER_TEST(name) {#name " at level 11", name, level_11_setup, shop_teardown}
+#define BOTH_LEVELS(name) SHOP_TEST(name), FORMER_TEST(name)
+#define BAD(gate)         assert_int_equal(evidence_guard(fixture, KEYS, gate), ERROR_INVALID)
+
+static int level_11_setup(void **state)
+{
+    *state = memory_zero(sizeof(struct catalog_fixture));
+    shop_open_at(*state, LEVEL_11);
+    return 0;
+}
+
+/* In the words of the fixture's level. Valid until the next call. */
+static const char *over_limit(struct catalog_fixture *fixture, const char *found, const char *limit)
+{
+    static char text[100];
+
+    snprintf(text, sizeof text, "%s, %s %s", found,
+             has_report_blobs(fixture) ? "but the limit is" : "at most", limit);
+    return text;
+}
 
 static struct digest push(struct catalog_fixture *fixture, const char *gate)
 {
@@ -38,7 +59,7 @@ static void test_vulnerabilities__are_counted_and_named(void **state)
            SCAN("00:00:01", "trivy@1", "\"CVE-1 openssl\"", ""));
     outcome = evidence_ask(fixture, "g");
     assert_string_equal(outcome.code, "VULNERABILITY_THRESHOLD");
-    assert_non_null(strstr(outcome.text, "1 critical, at most 0: CVE-1 openssl"));
+    assert_non_null(strstr(outcome.text, over_limit(fixture, "1 critical", "0: CVE-1 openssl")));
     /* The newest of a scanner counts, whatever its version. */
     attach(fixture, "good", &image, "scan", VULNS, SCAN("00:00:02", "trivy@2", "", "\"CVE-2 a\""));
     ASSERT_GATE(fixture, GATE_PASS, "");
@@ -244,7 +265,7 @@ static void test_vulnerabilities__what_is_there_instead_is_named(void **state)
     attach(fixture, "sarif", &image, "ci", "https://docs.oasis-open.org/sarif/v2.1.0",
            "{\"found\":\"SARIF by Trivy\",\"predicate\":{}}");
     assert_non_null(strstr(evidence_ask(fixture, "g").text,
-                           "SARIF by Trivy does not count as a statement of type https://docs"));
+                           "SARIF by Trivy is not accepted as a statement of type https://docs"));
     ASSERT_GATE(fixture, GATE_FAIL, "SCAN_MISSING");
 }
 
@@ -261,8 +282,9 @@ static void test_vulnerabilities__an_unsigned_report_is_named(void **state)
     put.subject = image;
     assert_int_equal(fixture_put(fixture, &put), OK);
     assert_int_equal(evidence_record(fixture, &image, &put.digest, &trust, &found), OK);
-    assert_non_null(strstr(evidence_ask(fixture, "g").text,
-                           "the attached application/sarif+json does not count: nobody signed it"));
+    assert_non_null(
+        strstr(evidence_ask(fixture, "g").text,
+               "the attached application/sarif+json is not accepted, because it is not signed"));
 }
 
 /* For some vulnerabilities, only their number was kept. */
@@ -277,8 +299,9 @@ static void test_vulnerabilities__without_names_count(void **state)
 
     attach(fixture, "long", &image, "scan", VULNS, scan);
     ASSERT_GATE(fixture, GATE_PASS, "");
-    assert_int_equal(
-        evidence_guard(fixture, KEYS, GATE("vulnerabilities", ",\"max\":{\"low\":4000}")), OK);
+    assert_int_equal(evidence_guard(fixture, KEYS,
+                                    GATE("vulnerabilities", ",\"max\":{\"high\":1,\"low\":4000}")),
+                     OK);
     assert_non_null(strstr(evidence_ask(fixture, "g").text, "4001 low, at most 4000"));
     assert_int_equal(
         evidence_guard(fixture, KEYS, GATE("vulnerabilities", ",\"deny\":[\"CVE-9\"]")), OK);
@@ -338,7 +361,8 @@ static void test_vex__a_statement_about_packages_excuses_these(void **state)
     attach(fixture, "scan", &image, "scan", VULNS, vulnerable);
     attach(fixture, "one", &image, "ci", VEX,
            SAYS("00:00:02", "fixed", ",\"packages\":{\"debian/openssl\":[\"3.0.1\"]}"));
-    assert_non_null(strstr(evidence_ask(fixture, "g").text, "1 critical, at most 0: GHSA-1 git"));
+    assert_non_null(strstr(evidence_ask(fixture, "g").text,
+                           over_limit(fixture, "1 critical", "0: GHSA-1 git")));
     attach(fixture, "version", &image, "ci", VEX,
            SAYS("00:00:02", "fixed", ",\"packages\":{\"debian/git\":[\"3\"]}"));
     attach(fixture, "arch", &image, "ci", VEX,
@@ -462,7 +486,7 @@ static void test_vex__an_excuse_for_one_architecture_needs_to_know_it(void **sta
     ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD");
 }
 
-/* A long report leaves out the names of packages. */
+/* A report need not name packages. */
 static void test_vex__a_package_that_is_not_named_may_be_the_affected_one(void **state)
 {
     struct catalog_fixture *fixture = *state;
@@ -523,9 +547,9 @@ static void test_vex__what_does_not_count_is_named(void **state)
     attach(fixture, "scan", &image, "scan", VULNS, vulnerable);
     attach(fixture, "other", &image, "ci", VEX,
            "{\"vex\":{\"why\":\"none of its statements is about this image\"}}");
-    assert_non_null(
-        strstr(evidence_ask(fixture, "g").next,
-               "the OpenVEX of ci does not count: none of its statements is about this image"));
+    assert_non_null(strstr(
+        evidence_ask(fixture, "g").next,
+        "the OpenVEX document of ci is not accepted: none of its statements is about this image"));
     BAD(GATE("vulnerabilities", ",\"max\":{\"critical\":0},\"vex\":[\"nobody\"]"));
 }
 
@@ -547,6 +571,15 @@ static void test_vex__each_vulnerability_of_an_advisory_needs_a_statement(void *
     ASSERT_GATE(fixture, GATE_PASS, "");
 }
 
+static void fill(struct catalog_fixture *fixture, const char *report,
+                 char out[EVIDENCE_DETAILS_MAX])
+{
+    char *details = report_details(fixture, report, &(struct scan_blob){});
+
+    snprintf(out, EVIDENCE_DETAILS_MAX, "%-*s", (int)EVIDENCE_DETAILS_MAX - 1, details);
+    free(details);
+}
+
 /* One finding has no room for the details of many large reports. Those that lose them must not
  * count as clean, but a newer report of their scanner must still replace them. */
 static void test_vulnerabilities__a_report_without_details_blocks_until_a_newer_one(void **state)
@@ -561,10 +594,8 @@ static void test_vulnerabilities__a_report_without_details_blocks_until_a_newer_
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    snprintf(bad, sizeof bad, "%-*s", (int)sizeof bad - 1,
-             SCAN("00:00:02", "trivy@1", "\"CVE-1 openssl\"", ""));
-    snprintf(clean, sizeof clean, "%-*s", (int)sizeof clean - 1,
-             SCAN("00:00:02", "grype@1", "", ""));
+    fill(fixture, SCAN("00:00:02", "trivy@1", "\"CVE-1 openssl\"", ""), bad);
+    fill(fixture, SCAN("00:00:02", "grype@1", "", ""), clean);
     assert_int_equal(shop_attach(fixture, "dev/shop/web", "reports", &image, &record.evidence), OK);
     for (size_t i = 0; i < found.n_facts; i++) {
         facts[i] = (struct evidence_fact){.subject = image,
@@ -592,30 +623,30 @@ static void test_vulnerabilities__a_report_without_details_blocks_until_a_newer_
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SHOP_TEST(test_vulnerabilities__are_counted_and_named),
-        SHOP_TEST(test_vulnerabilities__ids_and_aliases_are_one),
-        SHOP_TEST(test_vulnerabilities__an_advisory_is_not_ignored_for_one_of_its_cves),
-        SHOP_TEST(test_vulnerabilities__a_long_report_counts_for_any_scanner),
-        SHOP_TEST(test_vulnerabilities__exceptions_end),
-        SHOP_TEST(test_vulnerabilities__scans_and_databases_age),
-        SHOP_TEST(test_vulnerabilities__of_every_platform),
-        SHOP_TEST(test_vulnerabilities__by_another_signer_are_not_taken_back),
-        SHOP_TEST(test_vulnerabilities__a_scan_of_nothing_says_nothing),
+        BOTH_LEVELS(test_vulnerabilities__are_counted_and_named),
+        BOTH_LEVELS(test_vulnerabilities__ids_and_aliases_are_one),
+        BOTH_LEVELS(test_vulnerabilities__an_advisory_is_not_ignored_for_one_of_its_cves),
+        BOTH_LEVELS(test_vulnerabilities__a_long_report_counts_for_any_scanner),
+        BOTH_LEVELS(test_vulnerabilities__exceptions_end),
+        BOTH_LEVELS(test_vulnerabilities__scans_and_databases_age),
+        BOTH_LEVELS(test_vulnerabilities__of_every_platform),
+        BOTH_LEVELS(test_vulnerabilities__by_another_signer_are_not_taken_back),
+        BOTH_LEVELS(test_vulnerabilities__a_scan_of_nothing_says_nothing),
         SHOP_TEST(test_vulnerabilities__what_is_there_instead_is_named),
         SHOP_TEST(test_vulnerabilities__an_unsigned_report_is_named),
-        SHOP_TEST(test_vulnerabilities__without_names_count),
-        SHOP_TEST(test_vex__the_newest_statement_of_those_who_may_counts),
-        SHOP_TEST(test_vex__a_statement_about_packages_excuses_these),
-        SHOP_TEST(test_vex__an_id_may_be_long),
-        SHOP_TEST(test_vex__a_statement_about_an_index_is_about_its_images),
-        SHOP_TEST(test_vex__an_excuse_for_one_image_is_for_the_scanned_one),
-        SHOP_TEST(test_vex__an_excuse_for_one_architecture_needs_to_know_it),
-        SHOP_TEST(test_vex__a_package_that_is_not_named_may_be_the_affected_one),
-        SHOP_TEST(test_vex__a_document_has_versions),
-        SHOP_TEST(test_vex__a_version_for_one_image_takes_the_place_of_that_for_all),
+        FORMER_TEST(test_vulnerabilities__without_names_count),
+        BOTH_LEVELS(test_vex__the_newest_statement_of_those_who_may_counts),
+        BOTH_LEVELS(test_vex__a_statement_about_packages_excuses_these),
+        BOTH_LEVELS(test_vex__an_id_may_be_long),
+        BOTH_LEVELS(test_vex__a_statement_about_an_index_is_about_its_images),
+        BOTH_LEVELS(test_vex__an_excuse_for_one_image_is_for_the_scanned_one),
+        BOTH_LEVELS(test_vex__an_excuse_for_one_architecture_needs_to_know_it),
+        BOTH_LEVELS(test_vex__a_package_that_is_not_named_may_be_the_affected_one),
+        BOTH_LEVELS(test_vex__a_document_has_versions),
+        BOTH_LEVELS(test_vex__a_version_for_one_image_takes_the_place_of_that_for_all),
         SHOP_TEST(test_vex__what_does_not_count_is_named),
-        SHOP_TEST(test_vex__each_vulnerability_of_an_advisory_needs_a_statement),
-        SHOP_TEST(test_vulnerabilities__a_report_without_details_blocks_until_a_newer_one),
+        BOTH_LEVELS(test_vex__each_vulnerability_of_an_advisory_needs_a_statement),
+        BOTH_LEVELS(test_vulnerabilities__a_report_without_details_blocks_until_a_newer_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

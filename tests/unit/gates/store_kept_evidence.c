@@ -6,6 +6,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/result_scope.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/nested_fixture.h"
@@ -124,9 +125,9 @@ static void test_push__keeps_what_a_gate_could_read_as_evidence(void **)
     }
 }
 
-static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **)
+static void expect_kept_up_to(unsigned level, uint64_t most)
 {
-    static const struct {
+    const struct {
         const char *name;
         size_t n_layers;
         uint64_t layer_size;
@@ -134,12 +135,12 @@ static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **)
     } rows[] = {
         {"the most layers", KEPT_EVIDENCE_LAYERS_MAX, 1, true},
         {"too many layers", KEPT_EVIDENCE_LAYERS_MAX + 1, 1, false},
-        {"the most bytes", 2, KEPT_EVIDENCE_BYTES_MAX / 2, true},
-        {"too many bytes", 2, KEPT_EVIDENCE_BYTES_MAX / 2 + 1, false},
+        {"the most bytes", 2, most / 2, true},
+        {"too many bytes", 2, most / 2 + 1, false},
     };
     struct reference layers[KEPT_EVIDENCE_LAYERS_MAX + 1];
 
-    begin(LEVEL_9);
+    begin(level);
     create_pipeline();
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct manifest_put put = fixture_put_of(APP, rows[i].name);
@@ -157,6 +158,12 @@ static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **)
         EXPECT(rows[i].name, is_kept(rows[i].name), rows[i].is_kept);
     }
     fixture_end(&fixture);
+}
+
+static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **)
+{
+    expect_kept_up_to(LEVEL_9, 60 * 1024 * 1024);
+    expect_kept_up_to(LEVEL_12, KEPT_EVIDENCE_BYTES_MAX);
 }
 
 /* It was pushed before its repository joined the pipeline, so only the deletion can keep it. */

@@ -49,14 +49,20 @@ static struct digest push(const char *repository, const char *name)
     return put.digest;
 }
 
+static struct scan_blob blob_of(const char *content)
+{
+    static const uint64_t holders[] = {1, 2};
+
+    return (struct scan_blob){
+        digest_of_text(content), strlen(content), 0, {holders, 2, fixture.time_ms, BYTES_NONE}};
+}
+
 static enum error offer(const struct scanner_record *scanner, const struct digest *image,
                         const char *list)
 {
-    static const uint64_t holders[] = {1, 2};
-    const struct claim claim = {holders, 2, fixture.time_ms, BYTES_NONE};
-    struct digest digest = digest_of_text(list);
+    const struct scan_blob blob = blob_of(list);
 
-    return APPLY(command_scan_list, scanner, image, &digest, strlen(list), 0, &claim);
+    return APPLY(command_scan_list, scanner, image, &blob);
 }
 
 /* findings: the details, and the fingerprint. list NULL: none. */
@@ -406,21 +412,12 @@ static void test_list__counts_for_no_quota(void **)
 
 /* --- results as blobs ------------------------------------------------------------------------- */
 
-static struct scan_blobs blobs_of(const char *findings, const char *names)
-{
-    static const uint64_t holders[] = {1, 2};
-    const struct claim claim = {holders, 2, fixture.time_ms, BYTES_NONE};
-
-    return (struct scan_blobs){{digest_of_text(findings), strlen(findings), 0, claim},
-                               {digest_of_text(names), strlen(names), 0, claim}};
-}
-
 static enum error store(const struct digest *image, const char *findings, const char *names)
 {
     struct kept_result result = {.database_ms = 10, .details = text_of("summary")};
-    struct scan_blobs blobs = blobs_of(findings, names);
+    const struct scan_blob blobs[] = {blob_of(findings), blob_of(names)};
 
-    return APPLY(command_scan_stored, &trivy, image, &result, &blobs, BYTES_NONE);
+    return APPLY(command_scan_named, &trivy, image, &result, &blobs[0], &blobs[1]);
 }
 
 static void test_blobs__are_shared_and_stay_while_a_row_names_them(void **)
@@ -444,22 +441,49 @@ static void test_blobs__are_shared_and_stay_while_a_row_names_them(void **)
 static void test_blobs__a_migration_replaces_only_the_row_that_it_has_read(void **)
 {
     struct digest seen = digest_of_text("old");
-    struct scan_blobs blobs = blobs_of("findings", "names");
+    const struct scan_blob findings = blob_of("findings"), names = blob_of("names");
 
     assert_int_equal(record(&trivy, &web, 7, "old", NULL), OK);
     fixture_set_level(&fixture, LEVEL_8);
-    assert_int_equal(APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &blobs),
-                     ERROR_CONFLICT);
-    blobs.names.digest.algorithm = 0;
+    assert_int_equal(
+        APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &findings, &names),
+        ERROR_CONFLICT);
     assert_int_equal(record(&trivy, &web, 7, "new", NULL), OK);
-    assert_int_equal(APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &blobs),
-                     ERROR_CONFLICT);
+    assert_int_equal(
+        APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &findings, NULL),
+        ERROR_CONFLICT);
     seen = digest_of_text("new");
-    assert_int_equal(APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &blobs),
-                     OK);
+    assert_int_equal(
+        APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &findings, NULL), OK);
     assert_string_equal(row_of(&trivy, &web), "summary 1.0 7, ");
     assert_int_equal(same(&web, 8, "new"), 1);
     assert_true(outlasts_collection("findings"));
+}
+
+static void store_summary(const char *summary, const char *report)
+{
+    const struct kept_result result = {
+        .database_ms = 10, .details = text_of(summary), .fingerprint = text_of("same")};
+    const struct scan_blob blob = blob_of(report);
+
+    assert_int_equal(APPLY(command_scan_stored, &trivy, &web, &result, &blob, BYTES_NONE), OK);
+}
+
+static void test_same__renews_no_former_result_from_level_12_on(void **)
+{
+    fixture_set_level(&fixture, LEVEL_11);
+    assert_int_equal(store(&web, "former", "names"), OK);
+    store_summary("{\"modules\":{\"report\":[]}}", "former");
+    assert_int_equal(same(&web, 10, "same"), 1);
+    fixture_set_level(&fixture, LEVEL_12);
+    assert_int_equal(same(&web, 10, "same"), 0);
+    assert_int_equal(record(&trivy, &web, 10, "same", NULL), OK);
+    assert_int_equal(same(&web, 10, "same"), 0);
+    store_summary("{\"report\":\"sha256:0\"}", "report");
+    assert_int_equal(same(&web, 10, "same"), 1);
+    assert_false(outlasts_collection("former"));
+    assert_false(outlasts_collection("names"));
+    assert_true(outlasts_collection("report"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -481,6 +505,7 @@ int main(void)
         TEST(test_list__counts_for_no_quota),
         TEST(test_blobs__are_shared_and_stay_while_a_row_names_them),
         TEST(test_blobs__a_migration_replaces_only_the_row_that_it_has_read),
+        TEST(test_same__renews_no_former_result_from_level_12_on),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

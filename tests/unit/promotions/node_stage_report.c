@@ -90,10 +90,29 @@ static void test_stage_report__a_check_is_kept_or_counted_as_lost(void **)
     }
 }
 
+static void test_stage_report__tells_an_old_scan_from_a_missing_one(void **)
+{
+    static const char *const rows[][2] = {{"SCAN_OUTDATED", "The report was too old"},
+                                          {"SCAN_MISSING", "The gate had no recent report"}};
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        json_t *page = json_pack("{s:[{s:[{s:s, s:s, s:[]}]}]}", "releases", "scans", "result",
+                                 "fail", "code", rows[i][0], "reports");
+        struct buffer html;
+
+        buffer_init(&html, STAGE_REPORT_HTML_MAX);
+        stage_report_html(page, BYTES_NONE, &html);
+        assert_non_null(strstr(buffer_string(&html), rows[i][1]));
+        buffer_release(&html);
+        json_decref(page);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_stage_report__a_check_is_kept_or_counted_as_lost),
+        cmocka_unit_test(test_stage_report__tells_an_old_scan_from_a_missing_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -109,7 +109,7 @@ static json_t *look(struct catalog_fixture *fixture, const char *name, bool show
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
     gates = view_gates_in_full(&txn, &promotion, fixture->time_ms, &evaluation);
-    view_add_approvers(&txn, &promotion, fixture->time_ms, &evaluation, shows_members, gates);
+    view_add_advice(&txn, &promotion, fixture->time_ms, &evaluation, shows_members, gates);
     catalog_read_end(&txn);
     json_array_foreach(gates, i, gate)
     {
@@ -484,8 +484,9 @@ static void test_approvals__that_are_distinct_are_counted_once_in_the_record(voi
 static void test_approvers__of_a_rule_that_is_met_are_not_asked(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    const char *name =
-        request_anew(fixture, ONLY(RULES(ALICE_OR_BOB "," RULE(RELEASE) "," RULE("\"dave\""))));
+    const char *name = request_anew(fixture,
+                                    ONLY(RULES(ALICE_OR_BOB "," RULE(RELEASE) "," RULE("\"dave\"")))
+                                        DISTINCT("false"));
     json_t *gate;
 
     assert_int_equal(shop_decide(fixture, "alice", name, true).status, OK);
@@ -530,6 +531,9 @@ static void test_groups__of_the_same_name_are_pointed_out_in_any_place(void **st
         {TWO_GATES(SOAK, RULES(MANAGERS)), "bob", true},
         {ANY_OF(RULES(MANAGERS), SOAK), "bob", true},
         {ANY_OF(SOAK, RULES(MANAGERS)), "bob", true},
+        {ANY_OF(SOAK, RULES(MANAGERS)) "},{\"id\":\"last\"," SOAK, "bob", true},
+        {"\"id\":\"first\"," SOAK "},{" ANY_OF(SOAK, RULES(MANAGERS)), "bob", true},
+        {ONLY(RULES(ALICE)), "alice", false},
         {ONLY(RULES(MANAGERS)), "dave", false},
         {ONLY(RULES(ALICE)), "bob", false},
     };
@@ -541,50 +545,11 @@ static void test_groups__of_the_same_name_are_pointed_out_in_any_place(void **st
         struct reading reading;
 
         begin_reading(fixture, request_anew(fixture, cases[i].gates), &reading);
-        approvals_explain_groups(&reading.txn, reading.stage, text_of(cases[i].actor), &why);
+        approvals_explain_exclusion(&reading.txn, reading.stage, text_of(cases[i].actor), &why);
         end_reading(&reading);
         if (cases[i].is_confused ? strstr(why.text, "group:managers") == NULL
                                  : why.text[0] != '\0') {
             fail_msg("%s for %s: %s", cases[i].gates, cases[i].actor, why.text);
-        }
-    }
-}
-
-/* The first gate of each case is compared with the last, which may be the same. */
-static void test_rules__that_one_person_may_meet_together_are_found(void **state)
-{
-    static const struct {
-        const char *gates;
-        bool may_count_twice;
-    } cases[] = {
-        {ONLY(RULES(ALICE_OR_BOB)), false},
-        {ONLY(RULES(ALICE "," BOB)), false},
-        {ONLY(RULES(ALICE "," ALICE_OR_BOB)), true},
-        {ONLY(RULES(RULE("\"dave\"") "," ALICE "," ALICE_OR_BOB)), true},
-        {ONLY(RULES(ALICE "," RULE(SRE))), true},
-        {ONLY(RULES(ALICE "," ALICE_OR_BOB)) DISTINCT("true"), false},
-        {ONLY(RULES(ALICE "," ALICE_OR_BOB)) DISTINCT("false"), false},
-        {TWO_GATES(RULES(ALICE), RULES(BOB)), false},
-        {TWO_GATES(RULES(ALICE "," BOB), RULES(BOB)), true},
-        {TWO_GATES(RULES(BOB), RULES(ALICE "," BOB)), true},
-        {TWO_GATES(RULES(BOB) DISTINCT("true"), RULES(BOB) DISTINCT("true")), true},
-        {TWO_GATES(RULES(BOB) DISTINCT("false"), RULES(BOB)), false},
-        {TWO_GATES(RULES(BOB), RULES(BOB) DISTINCT("false")), false},
-        {TWO_GATES(SOAK, RULES(BOB)), false},
-        {TWO_GATES(RULES(BOB), SOAK), false},
-    };
-    struct catalog_fixture *fixture = *state;
-
-    for (size_t i = 0; i < COUNT(cases); i++) {
-        struct reading reading;
-        bool may;
-
-        begin_reading(fixture, request_anew(fixture, cases[i].gates), &reading);
-        may = approvals_may_count_twice(&reading.stage->gates[0],
-                                        &reading.stage->gates[reading.stage->n_gates - 1]);
-        end_reading(&reading);
-        if (may != cases[i].may_count_twice) {
-            fail_msg("%s", cases[i].gates);
         }
     }
 }
@@ -600,7 +565,9 @@ static void test_shortfalls__name_a_gate_if_any_rule_lacks_people(void **state)
         {ONLY(RULES(BOB "," RULE("\"eve\""))), 1},
         {ONLY(RULES(ALICE "," BOB)) DISTINCT("true"), 0},
         /* The only member of sre who may approve is an account of alice. */
-        {ONLY(RULES(ALICE "," RULE(SRE))), 0},
+        {ONLY(RULES(ALICE "," RULE(SRE))) DISTINCT("false"), 0},
+        {ONLY(RULES(ALICE "," RULE(SRE))), 1},
+        {TWO_GATES(RULES(ALICE), RULES(RULE(SRE))), 2},
         {ONLY(RULES(ALICE "," RULE(SRE))) DISTINCT("true"), 1},
         {ONLY(RULES(ALICE_OR_BOB "," RULE(SRE))) DISTINCT("true"), 0},
         /* A rule that does not name its people may have enough of them. */
@@ -639,7 +606,6 @@ int main(void)
         SHOP_TEST(test_approvers__of_a_rule_that_is_met_are_not_asked),
         SHOP_TEST(test_awaited__are_those_of_the_first_gate_of_approvals_in_an_any_gate),
         SHOP_TEST(test_groups__of_the_same_name_are_pointed_out_in_any_place),
-        SHOP_TEST(test_rules__that_one_person_may_meet_together_are_found),
         SHOP_TEST(test_shortfalls__name_a_gate_if_any_rule_lacks_people),
     };
 

@@ -302,13 +302,16 @@ static void test_automatic__the_newer_one_ends_the_older(void **state)
     (void)fixture_image(fixture, "dev/shop/web", "one", "latest");
     moved = take(fixture, watch);
     (void)fixture_image(fixture, "dev/shop/web", "two", "latest");
-    older = take(fixture, watch);
+    assert_int_equal(take(fixture, watch).n, 1);
     assert_int_equal(state_of(fixture, moved.id), PROMOTION_SUPERSEDED);
+    (void)fixture_image(fixture, "dev/shop/web", "older", "2.0");
+    older = take(fixture, watch);
     fixture->time_ms += 10;
     (void)fixture_image(fixture, "dev/shop/web", "three", "3.0");
     newer = take(fixture, watch);
     assert_int_equal(state_of(fixture, older.id), PROMOTION_OPEN);
     assert_int_equal(commit(fixture, newer.id).status, OK);
+    assert_string_equal(commit(fixture, older.id).code, "SUPERSEDED");
     assert_int_equal(state_of(fixture, older.id), PROMOTION_SUPERSEDED);
     automatic_watch_close(watch);
 }

@@ -156,7 +156,7 @@ static void test_awaited__names_all_who_are_missing(void **state)
                   ",{\"id\":\"done\",\"type\":\"approvals\",\"rules\":[{\"users\":[\"carol\"]}]},"
                   "{\"id\":\"more\",\"type\":\"approvals\",\"rules\":[{\"group\":\"managers\"},"
                   "{\"users\":[\"bob\",\"group:qa\"]},{\"min\":2},"
-                  "{\"users\":[\"alice\",\"bob\",\"carol\"],\"min\":2}]}");
+                  "{\"users\":[\"alice\",\"bob\",\"carol\"],\"min\":2}],\"distinct\":false}");
     assert_int_equal(shop_decide(fixture, "carol", "P1", true).status, OK);
     assert_told_once(fixture, "[\"managers\",\"bob or qa\",\"2 of alice, bob, carol\"]");
     assert_int_equal(shop_decide(fixture, "alice", "P1", true).status, OK);

@@ -2,7 +2,8 @@
 #include "promotion/gates/gates.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/change.h"
-#include "store/catalog/content/commits.h"
+#include "store/catalog/replay.h"
+#include "tests/lib/outcome_words.h"
 #include "tests/lib/release_story.h"
 
 #include <string.h>
@@ -26,6 +27,8 @@ struct row {
     const char *steps, *request;
     const char *answer; /* "commits" or "refused", and the check's text without the first name. */
     const char *settings;
+    const char
+        *now; /* The answer from LEVEL_12 on, if more than the name of the setting is gone. */
 };
 
 static struct story_answer ask(struct story *story, const char *request)
@@ -40,6 +43,7 @@ static struct story_answer ask(struct story *story, const char *request)
     promotion = shop_load(&story->fixture, opened.name);
     story_view_open(story, 0, &view);
     (void)history_check(&view.txn, view.part.stage, &promotion, &outcome);
+    outcome_to_words(&view.txn, &promotion, &outcome);
     story_view_close(&view);
     promotion_destroy(&promotion);
     story_say(&answer, "%s:%s",
@@ -48,19 +52,41 @@ static struct story_answer ask(struct story *story, const char *request)
     return answer;
 }
 
+static unsigned check_row(const struct row *row, unsigned level, const char *wanted)
+{
+    const char *settings = row->settings != NULL ? row->settings : CHANNEL;
+    struct story *story = level != 0 ? story_open(level, settings, "")
+                                     : story_tell(settings, row->steps);
+    unsigned n_wrong;
+
+    story_play(story, level != 0 ? row->steps : "");
+    n_wrong = story_compare(row->steps, ask(story, row->request), wanted);
+    if (n_wrong != 0) {
+        print_error("    the request was %s, at level %u\n", row->request, level);
+    }
+    story_end(story);
+    return n_wrong;
+}
+
 static void check_rows(const struct row *rows, size_t n)
 {
     unsigned n_wrong = 0;
 
     for (const struct row *row = rows; row < rows + n; row++) {
-        struct story *story =
-            story_tell(row->settings != NULL ? row->settings : CHANNEL, row->steps);
+        const char *setting = strstr(row->answer, REFUSED);
+        char now[STORY_TEXT_MAX];
 
-        if (story_compare(row->steps, ask(story, row->request), row->answer) != 0) {
-            print_error("    the request was %s\n", row->request);
-            n_wrong++;
+        if (bytes_starts_with(text_of(row->steps), BYTES_LITERAL("level "))) {
+            n_wrong += check_row(row, 0, row->answer);
+            continue;
         }
-        story_end(story);
+        snprintf(now, sizeof now, "%.*s: %s", setting != NULL ? (int)(setting - row->answer) : 0,
+                 row->answer, setting != NULL ? setting + strlen(REFUSED) : "");
+        n_wrong += check_row(row, LEVEL_11, row->answer);
+        n_wrong += check_row(row, LEVEL_12,
+                             row->now != NULL  ? row->now
+                             : setting != NULL ? now
+                                               : row->answer);
     }
     assert_int_equal(n_wrong, 0);
 }
@@ -70,42 +96,58 @@ static void test_name__that_has_left_is_refused_with_any_digest(void **)
     static const struct row rows[] = {
         {TWO, "@a/" A, "refused: " A " was replaced by " B REFUSED NEW_ID BACK_TO "1"},
         {TWO, "@x/" A, "refused: " A " was replaced by " B REFUSED NEW_ID BACK_TO "1"},
-        {TWO, "@x/" A "ffff", "refused: " A "ffff was replaced by " B REFUSED NEW_ID BACK_TO "1"},
+        {TWO, "@x/" A "ffff", "refused: " A "ffff was replaced by " B REFUSED NEW_ID BACK_TO "1",
+         .now = "refused: " A " was replaced by " B ": " NEW_ID BACK_TO "1"},
         {TWO ", <1", "@x/" B,
          "refused: " B " was rolled back in revision 3 by ci" REFUSED NEW_ID BACK_TO "2"},
         {TWO ", <<1", "@x/sha-" B,
-         "refused: sha-" B " was rolled back in revision 3 by ci" REFUSED NEW_ID BACK_TO "2"},
-        {TWO, "@x/Edge+" A, "refused: " A " was replaced by " B REFUSED NEW_ID BACK_TO "1"},
+         "refused: sha-" B " was rolled back in revision 3 by ci" REFUSED NEW_ID BACK_TO "2",
+         .now = "refused: " B " was rolled back in revision 3 by ci: " NEW_ID BACK_TO "2"},
+        {TWO, "@x/Edge+" A, "refused: " A " was replaced by " B REFUSED NEW_ID BACK_TO "1",
+         .now = "commits:"},
         {"=forward, @a/" A "-1, @b/" B ", ^z/a{600}+c{600}, @b/" B "+again", "@x/" A "-2",
-         "refused: " A "-2 was replaced by " B REFUSED NEW_ID BACK_TO "1"},
+         "refused: " A "-2 was replaced by " B REFUSED NEW_ID BACK_TO "1",
+         .now = "refused: " A "-1 was replaced by " B ": " NEW_ID BACK_TO "1"},
         /* The time is new at each run, and the earlier tag may sort before or after. */
         {"=forward, @a/main-" A "-1799020801, @b/main-" B "-1799020802", "@x/main-" A "-1799020803",
          "refused: main-" A "-1799020803 was replaced by main-" B
-         "-1799020802" REFUSED NEW_ID BACK_TO "1"},
+         "-1799020802" REFUSED NEW_ID BACK_TO "1",
+         .now = "refused: main-" A "-1799020801 was replaced by main-" B
+                "-1799020802: " NEW_ID BACK_TO "1"},
         {"=forward, @a/x-" A ", @b/x-" B, "@a/1799020803-" A,
-         "refused: 1799020803-" A " was replaced by x-" B REFUSED NEW_ID BACK_TO "1"},
+         "refused: 1799020803-" A " was replaced by x-" B REFUSED NEW_ID BACK_TO "1",
+         .now = "refused: x-" A " was replaced by x-" B ": " NEW_ID BACK_TO "1"},
         /* The image is current, but under a later name. */
-        {TWO ", @a/" C, "@x/" A, "refused: " A " was replaced by " C REFUSED NEW_ID},
-        {"=forward, @a/" A ", @a/" B, "@x/" A, "refused: " A " was replaced by " B REFUSED NEW_ID},
+        {TWO ", @a/" C, "@x/" A, "refused: " A " was replaced by " C REFUSED NEW_ID,
+         .now = "refused: " A " was replaced by " C ": " NEW_ID BACK_TO "1"},
+        {"=forward, @a/" A ", @a/" B, "@x/" A, "refused: " A " was replaced by " B REFUSED NEW_ID,
+         .now = "refused: " A " was replaced by " B ": " NEW_ID BACK_TO "1"},
         {"=forward, @a/" A ", @a/" B ", <1", "@x/" B,
-         "refused: " B " was rolled back" REFUSED NEW_ID},
+         "refused: " B " was rolled back" REFUSED NEW_ID,
+         .now = "refused: " B " was rolled back in revision 3 by ci: " NEW_ID BACK_TO "2"},
         {"=forward, @a/1.4.0, @a/1.5.0", "@x/1.4.0",
-         "refused: 1.4.0 was replaced by 1.5.0" REFUSED HIGHER},
+         "refused: 1.4.0 was replaced by 1.5.0" REFUSED HIGHER,
+         .now = "refused: 1.4.0 was replaced by 1.5.0: " HIGHER BACK_TO "1"},
         {"=forward, @a/1.4.0, @a/1.5.0, <<1", "@a/1.5.0+lts",
-         "refused: 1.5.0 has lost the tag 1.5.0" REFUSED HIGHER BACK_TO "2"},
+         "refused: 1.5.0 has lost the tag 1.5.0" REFUSED HIGHER BACK_TO "2",
+         .now = "refused: 1.5.0 was rolled back in revision 3 by ci: " HIGHER BACK_TO "2"},
         {"=forward, @a/1.4.0, @a/1.5.0, <1", "@x/1.5.0",
-         "refused: 1.5.0 was rolled back" REFUSED HIGHER},
+         "refused: 1.5.0 was rolled back" REFUSED HIGHER,
+         .now = "refused: 1.5.0 was rolled back in revision 3 by ci: " HIGHER BACK_TO "2"},
         /* The version is the name, even beside a new commit ID, and in any spelling. */
         {"=forward, @a/1.4.0, @b/1.5.0", "@x/1.4.0+" C,
          "refused: 1.4.0 was replaced by 1.5.0" REFUSED HIGHER BACK_TO "1"},
         {"=forward, @a/1.4.0, @b/1.5.0, <1", "@b/v1.5.0",
-         "refused: v1.5.0 was rolled back in revision 3 by ci" REFUSED HIGHER BACK_TO "2"},
+         "refused: v1.5.0 was rolled back in revision 3 by ci" REFUSED HIGHER BACK_TO "2",
+         .now = "refused: 1.5.0 was rolled back in revision 3 by ci: " HIGHER BACK_TO "2"},
         {"=forward, @a/1.4.0, @b/1.5.0, <<1", "@x/v1.5.0",
          "refused: v1.5.0 was rolled back in revision 3 by ci" REFUSED HIGHER BACK_TO "2"},
         {"=forward, @a/v1.4.0, @b/v1.5.0", "@x/1.4.0",
-         "refused: 1.4.0 was replaced by v1.5.0" REFUSED HIGHER},
+         "refused: 1.4.0 was replaced by v1.5.0" REFUSED HIGHER,
+         .now = "refused: v1.4.0 was replaced by v1.5.0: " HIGHER BACK_TO "1"},
         {"=forward, @a/1.4.0, !b/" B ", @b/1.5.0, <1", "b/" B,
-         "refused: 1.5.0 was rolled back in revision 3 by ci" REFUSED NEW_ID BACK_TO "2"},
+         "refused: 1.5.0 was rolled back in revision 3 by ci" REFUSED NEW_ID BACK_TO "2",
+         .now = "refused: 1.5.0 was rolled back in revision 3 by ci: " HIGHER BACK_TO "2"},
         /* No rollback brings back an image that is gone. */
         {TWO ", #a", "@x/" A, "refused: " A " was replaced by " B REFUSED NEW_ID},
         /* A stage that accepts pushes knows only withdrawals. */
@@ -126,12 +168,13 @@ static void test_name__of_a_current_release_may_be_rebuilt(void **)
         {TWO ", @x/" B ", <2", "@y/" B, "commits:"},
         {TWO ", @a/" C, "@x/" C, "commits:"},
         {"=forward, @a/" A ", @a/" B ", <1", "@x/" A, "commits:"},
-        {"=forward, @a/1.4.0, @b/1.5.0", "@x/1.5.0", "commits:"},
+        {"level 11: =forward, @a/1.4.0, @b/1.5.0", "@x/1.5.0", "commits:"},
         /* But an earlier build of it does not return. */
         {TWO ", @x/" B, "@b/" B,
          "refused: " B " was replaced by a rebuild" REFUSED NEW_ID BACK_TO "2"},
         {TWO ", !x/1-" B ", @y/2-" B, "x/1-" B,
-         "refused: 1-" B " is older than 2-" B ", which has the tag stable" REFUSED NEW_ID},
+         "refused: 1-" B " is older than 2-" B ", which has the tag stable" REFUSED NEW_ID,
+         .now = "refused: " B " is older than 2-" B ", which has the tag stable: " NEW_ID},
     };
 
     check_rows(rows, COUNT(rows));
@@ -140,32 +183,37 @@ static void test_name__of_a_current_release_may_be_rebuilt(void **)
 static void test_name__that_is_new_brings_an_image_back(void **)
 {
     static const struct row rows[] = {
-        {TWO, "@a/" C, "commits: " C " is an image that was replaced by " B},
-        {TWO, "a/" C, "commits: " C " is an image that was replaced by " B},
+        {TWO, "@a/" C, "commits: " C " is an image that was replaced by " B, .now = "commits:"},
+        {TWO, "a/" C, "commits: " C " is an image that was replaced by " B, .now = "commits:"},
         {TWO, "@b/" C, "commits:"},
         {TWO ", <1", "@b/" C,
          "commits: " C " is an image that was rolled back in revision 3 by ci"},
         {"=forward, @a/1.4.0, @b/15.0.0, <<1", "@b/1.5.0",
          "commits: 1.5.0 is an image that was rolled back in revision 3 by ci"},
         {"=forward, @a/1.4.0, @b/1.5.0", "@a/1.3.9",
-         "commits: 1.3.9 is an image that was replaced by 1.5.0"},
+         "commits: 1.3.9 is an image that was replaced by 1.5.0",
+         .now = "commits: 1.3.9 is older than the head 1.5.0"},
         /* The channel may follow in a second step. */
         {"=forward, @a/" A "+s, @b/" B "+s, @a/" C, "a/s+" C, "commits:", ""},
         {"=forward, @a/" A ", @b/" B "+s, @a/" C, "a/s", "commits:", ""},
         {"=forward, @a/1.4.0+s, @b/1.5.0+s, @a/1.5.1", "a/1.5.1+s", "commits:", ""},
         {"=forward, @a/1.4.0+s, @b/1.5.0+s, @a/1.5.1", "a/s",
-         "refused: 1.5.1 has lost the tag s to 1.5.0" REFUSED ANY_NAME BACK_TO "1", ""},
+         "refused: 1.5.1 has lost the tag s to 1.5.0" REFUSED ANY_NAME BACK_TO "1", "",
+         .now = "commits:"},
         {"=forward, @a/1.4.0+s+lts, @b/1.5.0+s", "a/1.4.0+s",
-         "refused: 1.4.0 has lost the tag s to 1.5.0" REFUSED HIGHER BACK_TO "1", ""},
+         "refused: 1.4.0 has lost the tag s to 1.5.0" REFUSED HIGHER BACK_TO "1", "",
+         .now = "refused: 1.4.0 was replaced by 1.5.0: " HIGHER BACK_TO "1"},
         /* A date is no name, and neither is a commit from before the leader's. */
         {"=forward, @a/20270104, @b/20270105", "@a/20270106",
-         "refused: 20270106 was replaced by 20270105" REFUSED ANY_NAME BACK_TO "1"},
+         "refused: 20270106 was replaced by 20270105" REFUSED ANY_NAME BACK_TO "1",
+         .now = "commits:"},
         {"=forward, @a/20270104, @b/20270105", "@a/20270106+" C,
-         "commits: " C " is an image that was replaced by 20270105"},
+         "commits: " C " is an image that was replaced by 20270105", .now = "commits:"},
         {"=forward, @a/20270104, @b/20270105", "@x/20270104",
          "refused: 20270104 was replaced by 20270105" REFUSED ANY_NAME BACK_TO "1"},
         {"=forward, @a/" A ", !a/" C ", @b/" B, "a/" C,
-         "refused: " C " was replaced by " B REFUSED NEW_ID, ""},
+         "refused: " C " was replaced by " B REFUSED NEW_ID, "",
+         .now = "refused: " C " is older than " B ", which is the head: " NEW_ID},
         /* Version 0.10 went by the digest. */
         {"level 10: " TWO, "@a/" C,
          "refused: " C " was replaced by " B REFUSED
@@ -189,7 +237,8 @@ static void test_commits__are_in_the_order_of_their_tags(void **)
         {"=forward, !a/" A ", @b/" B, "@x/" A,
          "refused: " A " is older than " B ", which has the tag stable" REFUSED NEW_ID},
         {"=forward, !a/1-" A ", @b/2-" B, "@x/3-" A,
-         "refused: 3-" A " is older than 2-" B ", which has the tag stable" REFUSED NEW_ID},
+         "refused: 3-" A " is older than 2-" B ", which has the tag stable" REFUSED NEW_ID,
+         .now = "refused: " A " is older than 2-" B ", which has the tag stable: " NEW_ID},
         {"=forward, !a/" A ", @b/" B "+stable", "a/" A "+stable",
          "refused: " A " is older than " B ", which has the tag stable" REFUSED
          "leave out that tag, or " NEW_ID,
@@ -202,7 +251,8 @@ static void test_commits__are_in_the_order_of_their_tags(void **)
         {"=forward, !a/" A ", @b/" B, "@a/" C, "commits:"},
         /* Without both tags in the source, the digests decide. */
         {"=forward, !a/, @b/" B, "a/" A,
-         "refused: " A " is older than " B ", which has the tag stable" REFUSED NEW_ID},
+         "refused: " A " is older than " B ", which has the tag stable" REFUSED NEW_ID,
+         .now = "commits:"},
         {"=forward, @b/" B, "a/" A, "commits:"},
         {"=forward, @b/1.5.0", "@a/1.4.0+stable",
          "refused: 1.4.0 is older than 1.5.0, which has the tag stable" REFUSED
@@ -212,10 +262,10 @@ static void test_commits__are_in_the_order_of_their_tags(void **)
     check_rows(rows, COUNT(rows));
 }
 
-/* The stage test has no channel, so it only warns of the job that was overtaken. */
+/* At this level, the stage test has no channel, so it only warns of the job that was overtaken. */
 static void test_commits__keep_their_order_in_a_later_stage(void **)
 {
-    struct story *story = story_open(SHOP_LEVEL_OWN, "", CHANNEL);
+    struct story *story = story_open(LEVEL_11, "", CHANNEL);
     struct catalog_fixture *fixture = &story->fixture;
 
     story_play(story, "=forward, !a/" A ", @b/" B ", a/" A ", @c/" C);
@@ -236,7 +286,9 @@ static void test_set__is_refused_for_any_of_its_images(void **)
         {"=forward, api:p/" A "&a/" A ", api:q/" B "&b/" B, "api:p/" A "&a/" C,
          "refused: " A " was replaced by " B "; test/shop/web " C
          " is an image that was replaced by " B REFUSED NEW_ID
-         ", or go back with caisson rollback test/shop/api --to-revision 1"},
+         ", or go back with caisson rollback test/shop/api --to-revision 1",
+         .now = "refused: " A " was replaced by " B ": " NEW_ID
+                ", or go back with caisson rollback test/shop/api --to-revision 1"},
         {"=forward, api:p/" A ", a/" A ", api:q/" B "&b/" B, "api:p/" A "&a/" A,
          "refused: " A " was replaced by " B "; test/shop/web " A
          " was replaced by " B REFUSED NEW_ID
@@ -262,8 +314,8 @@ static void test_rollback__of_a_name_undoes_all_its_builds(void **)
         {"=forward, @a/41, @b/42, @x/42, <@42", "*a -b -x"},
         {"=forward, @a/" A ", @b/main-" B "-2, <@" B, "*a -b"},
         {"=forward, @a/1.4.0, @b/1.5.0, <@v1.5.0", "*a -b"},
-        {"=forward, @l/1.0.0+lts, @a/2.0.0, @b/2.1.0, @x/2.1.0, <@2.1.0", "l *a -b -x"},
-        {"@a/41, @b/42, @x/42, <@42", "*b -x"},
+        {"=forward, @l/1.0+lts, @a/2.0, @b/2.1, @x/2.1, <@2.1", "l *a -b -x"},
+        {"level 11: @a/41, @b/42, @x/42, <@42", "*b -x"},
     };
     unsigned n_wrong = 0;
 
@@ -287,7 +339,7 @@ static void test_rebuild__does_not_close_a_waiting_rollback(void **)
     };
 
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct story *story = story_tell(CHANNEL, TWO);
+        struct story *story = story_tell(CHANNEL, "level 11: " TWO);
         const struct release_result rollback = story_request(story, "<1");
         struct release_result result;
 
@@ -306,16 +358,6 @@ static void test_rebuild__does_not_close_a_waiting_rollback(void **)
     }
 }
 
-static void label(struct story *story, const char *image, const char *commit)
-{
-    const struct digest digest = *story_image(story, image);
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(&story->fixture);
-
-    command_image_commit(&command, &id, text_of("caisson"), &digest, text_of(commit));
-    assert_int_equal(fixture_apply(&story->fixture, &command), OK);
-}
-
 static void test_label__warns_of_a_commit_that_was_withdrawn(void **)
 {
     static const struct {
@@ -331,11 +373,11 @@ static void test_label__warns_of_a_commit_that_was_withdrawn(void **)
     unsigned n_wrong = 0;
 
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct story *story = story_tell(CHANNEL, "=forward, @a/1.41.1, @b/1.42.1");
+        struct story *story = story_tell(CHANNEL, "level 11: =forward, @a/1.41.1, @b/1.42.1");
 
-        label(story, "a", rows[i].good);
-        label(story, "b", rows[i].bad);
-        label(story, "x", rows[i].again);
+        story_label(story, "a", rows[i].good);
+        story_label(story, "b", rows[i].bad);
+        story_label(story, "x", rows[i].again);
         story_play(story, rows[i].steps);
         n_wrong += story_compare(rows[i].again, ask(story, "@x/1.42.2"), rows[i].answer);
         story_end(story);
@@ -354,8 +396,8 @@ static void say_change(struct story_view *view, const struct story *, const char
     story_view_releases(view, &releases);
     before = release_image_of_leader(&releases);
     story_say(answer, "%s %s", before.name,
-              release_change_name(
-                  release_change_of(&view->txn, NULL, release_repository("dev"), &before, &after)));
+              release_change_name(release_change_of(&view->txn, view->part.stage->from,
+                                                    release_repository("dev"), &before, &after)));
     releases_close(&releases);
 }
 

@@ -126,6 +126,7 @@ static void test_change__a_removed_account_does_not_agree(void **state)
     result = put(fixture, "bob", OWNED("x-*", OWNERS));
     assert_int_equal(result.given, 1);
     shop_user(fixture, "alice", "prod/**", ACTION_PULL | ACTION_APPROVE);
+    assert_int_equal(shop_reinstate(fixture, "alice"), OK);
     result = put(fixture, "bob", OWNED("x-*", OWNERS));
     assert_int_equal(result.given, 1);
     assert_true(is_in_force(fixture, &owned));

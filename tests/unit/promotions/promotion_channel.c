@@ -38,7 +38,7 @@ static void test_channel__follows_the_releases(void **)
         {"", "1.4.0", ""},
         {CHANNEL, "1.4.0", "stable=1.4.0"},
         {CHANNEL, "1.4.0, 1.5.0", "stable=1.5.0"},
-        {CHANNEL, "1.4.0, again/1.4.0", "stable=again"},
+        {CHANNEL, "1.4, again/1.4", "stable=again"},
         {CHANNEL, "41, 42, 40", "stable=42"},
         {CHANNEL, "v1.4.0, v1.4.0-3-g1a2b3c4", "stable=v1.4.0-3-g1a2b3c4"},
         {CHANNEL, "1.4.0, 1.5.0, 1.4.1", "stable=1.5.0 1.4.1=1.4.1"},
@@ -72,16 +72,16 @@ static void test_channel__follows_the_releases(void **)
         {CHANNEL, "!a/aaaaaa1, @b/bbbbbb2, @a/1.4.0", "stable=b"},
         {CHANNEL, "@a/aaaaaa1, !b/bbbbbb2, @b/1.4.0", "stable=b"},
         {CHANNEL, "1.4.0+aaaaaa1, pr-17", "stable=1.4.0"},
-        {CHANNEL, "!a/1.5.0, a/aaaaaa1, !b/1.4.0, b/bbbbbb2", "stable=a"},
-        /* If no current release has the channel, the leader stands in. */
-        {CHANNEL, "1.5.0+canary, 1.4.1", "canary=1.5.0 1.4.1=1.4.1"},
+        {CHANNEL, "!a/1.5.0, a/aaaaaa1, !b/1.4.0, b/bbbbbb2", "stable=b"},
+        /* A release in another channel does not count. */
+        {CHANNEL, "1.5.0+canary, 1.4.1", "stable=1.4.1 canary=1.5.0 1.4.1=1.4.1"},
         {CHANNEL, "1.5.0+canary, 1.6.0", "stable=1.6.0 canary=1.5.0"},
-        {CHANNEL, "1.4.0+canary, 15.0.0, -15.0.0, 1.5.0", "stable=1.5.0 canary=1.4.0"},
+        {CHANNEL, "1.3.0, 1.4.0+canary, 15.0.0, -15.0.0, 1.5.0", "stable=1.5.0 canary=1.4.0"},
         {CHANNEL, "1.4.0, 2.0.0+canary, 1.4.1", "stable=1.4.1 canary=2.0.0 1.4.1=1.4.1"},
         /* The requester's own channels. */
         {DECLARED, "1.4.0, 1.5.0+canary", "stable=1.4.0 canary=1.5.0"},
         {DECLARED, "1.4.0, 1.5.0+canary, 1.5.0", "stable=1.5.0 canary=1.5.0"},
-        {CHANNEL, "1.5.0, 1.4.1+stable", "stable=1.4.1 1.4.1=1.4.1"},
+        {CHANNEL, "=lenient, 1.5.0, 1.4.1+stable", "stable=1.4.1 1.4.1=1.4.1"},
         {CHANNEL, "api:p/1.5.0+canary&1.5.0", "stable=1.5.0"},
         {CHANNEL, "api:p/1.5.0&1.5.0+canary", "canary=1.5.0"},
     };
@@ -135,8 +135,9 @@ static void test_hotfix__waits_beside_a_higher_version(void **)
         {CHANNEL AUTO, "!1.5.0, !1.4.1, " AUTOMATIC, "stable=1.5.0 1.4.1=1.4.1"},
         {AUTO, "=forward, !1.5.0+latest, =take, !1.4.1+latest, " AUTOMATIC,
          "latest=1.5.0 1.4.1=1.4.1"},
-        /* An earlier request is an outdated build, and a requester's own tag is not dropped. */
-        {CHANNEL, "=forward, 1.4.0, ?1.4.1, ?1.5.0, =commit", "stable=1.5.0"},
+        {CHANNEL, "1.4.0, ?1.4.1, ?1.5.0, =commit", "stable=1.5.0 1.4.1=1.4.1"},
+        {CHANNEL, "level 11: =forward, 1.4.0, ?1.4.1, ?1.5.0, =commit", "stable=1.5.0"},
+        /* A requester's own tag is not dropped. */
         {"", "=forward, ?1.5.0+latest, ?1.4.1+latest, =commit", "latest=1.5.0"},
         /* The later commit wins, even if the job of the earlier one asks last. */
         {CHANNEL, "=forward, !a/aaaaaa1, ?@b/bbbbbb2, ?a/aaaaaa1, =commit", "stable=b"},
@@ -162,7 +163,7 @@ static void test_automatic__leaves_out_what_would_go_back(void **)
         {AUTO, "=forward, a/1.4.1, 1.5.0+latest, %x/1.4.1+latest, " AUTOMATIC,
          "latest=1.5.0 1.4.1=a"},
         /* Without forward_only, only the stage's channel is protected. */
-        {AUTO CHANNEL, "!1.5.0+latest, " AUTOMATIC ", !1.4.1+latest+stable, " AUTOMATIC,
+        {AUTO CHANNEL, "=lenient, !1.5.0+latest, " AUTOMATIC ", !1.4.1+latest+stable, " AUTOMATIC,
          "stable=1.5.0 latest=1.4.1 1.4.1=1.4.1"},
         /* An earlier commit is no hotfix. */
         {AUTO CHANNEL,
@@ -197,7 +198,7 @@ static void test_automatic__brings_back_a_withdrawn_image_under_a_new_name(void 
         {AUTO, "=forward, " OLD_LINE "!c/3.0.0, =take, !b/latest, " AUTOMATIC, "canary=a"},
         {AUTO, "=forward, " OLD_LINE "!b/2.0.0+latest, " AUTOMATIC, "canary=a"},
         {AUTO, "=forward, " OLD_LINE "!b/latest, " AUTOMATIC, "canary=a"},
-        {AUTO, OLD_LINE "!b/2.0.1+latest, " AUTOMATIC, "canary=a"},
+        {AUTO, "=lenient, " OLD_LINE "!b/2.0.1+latest, " AUTOMATIC, "canary=a"},
         {AUTO, "level 10: =forward, " OLD_LINE "!b/2.0.1+latest, " AUTOMATIC, "canary=a"},
         /* A request from before the withdrawal does not. */
         {AUTO, "=forward, b/2.0.0, a/1.4.0+canary, !b/2.0.1+latest, =take, -b, =commit",

@@ -55,7 +55,7 @@ static void test_commit__of_a_closed_promotion_repeats_why_it_ended(void **state
     assert_false(shop_commit(fixture, "A").is_repeat);
     result = shop_commit(fixture, "A");
     assert_int_equal(result.status, ERROR_CONFLICT);
-    assert_string_equal(result.code, "TAG_MOVED");
+    assert_string_equal(result.code, "OLDER_RELEASE");
     assert_true(result.is_repeat);
     assert_int_equal(audited_count(fixture, "promotion.superseded"), 1);
 }

@@ -149,7 +149,7 @@ static void test_commit__of_two_for_one_tag_the_second_is_told(void **state)
     assert_int_equal(shop_commit(fixture, "B").status, OK);
     result = shop_commit(fixture, "A");
     assert_int_equal(result.status, ERROR_CONFLICT);
-    assert_string_equal(result.code, "TAG_MOVED");
+    assert_string_equal(result.code, "OLDER_RELEASE");
     assert_int_equal(shop_state(fixture, "A"), PROMOTION_SUPERSEDED);
     assert_int_equal(shop_tag(fixture, "test/shop/web", "1.0", &tagged), OK);
     assert_true(digest_equal(&tagged, &later));
@@ -241,6 +241,7 @@ static void test_soak__is_continuous(void **state)
 {
     struct catalog_fixture *fixture = *state;
 
+    shop_set_forward_only(fixture, false);
     shop_promote_to_test(fixture, "A", "web-1", "1.0");
     fixture->time_ms += HOUR_MS / 2;
     shop_promote_to_test(fixture, "B", "web-2", "1.0");

@@ -113,9 +113,9 @@ static void test_commit__who_pushed_by_an_account_that_is_gone_does_not_approve(
     assert_non_null(strstr(result.text, "bob pushed"));
     assert_int_equal(shop_create(fixture, "C", "prod", "test/shop/web", "1.0").status, OK);
     assert_int_equal(shop_decide(fixture, "bob", "C", true).status, ERROR_NOT_ELIGIBLE);
-    /* A new user of that name is somebody else. */
+    /* A new user of that name is somebody else, but the push has recorded whose the robot was. */
     shop_user(fixture, "ci", "dev/**", ACTION_PULL);
-    assert_int_equal(shop_decide(fixture, "bob", "B", true).status, OK);
+    assert_int_equal(shop_decide(fixture, "bob", "B", true).status, ERROR_NOT_ELIGIBLE);
 }
 
 /* An index that somebody else put together is still made of what "ci" pushed. */
@@ -156,6 +156,7 @@ static void test_commit__a_new_user_inherits_no_approval(void **state)
     fixture->time_ms += HOUR_MS;
     shop_remove_user(fixture, "bob");
     shop_user(fixture, "bob", "prod/**", ACTION_PULL | ACTION_APPROVE);
+    assert_int_equal(shop_reinstate(fixture, "bob"), OK);
     assert_int_equal(shop_decide(fixture, "alice", "B", true).status, OK);
     assert_string_equal(shop_commit(fixture, "B").code, "APPROVALS_MISSING");
     assert_int_equal(shop_decide(fixture, "bob", "B", true).status, OK);

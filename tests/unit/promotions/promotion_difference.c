@@ -9,8 +9,8 @@
 
 /* What `promote --all-from test` does with one service, after a history through the real apply. */
 
-#define PIPELINE(prod) PIPELINE_WITH("", prod)
-#define FORWARD_ONLY   PIPELINE_WITH("\"forwardOnly\":true,", "")
+#define PIPELINE(prod) PIPELINE_WITH("\"forwardOnly\":false,", prod)
+#define FORWARD_ONLY   PIPELINE_WITH("", "")
 #define CHANNEL        PIPELINE(",\"channel\":\"stable\"")
 #define PIPELINE_WITH(settings, prod)                                                              \
     "{\"pipeline\":\"shop\"," settings "\"stages\":["                                              \
@@ -33,7 +33,7 @@ static const struct row {
     {"bA=1.0.0+stable tB=1.1.0+stable+main", "upgrade 1.1.0+stable"},
     {"bA=latest tB=latest", "upgrade latest"},
     {"bA=9fc0a1b tB=0a1b2c3", "upgrade 0a1b2c3"},
-    {"bA=1.0.0 tB=1.0.0", "rebuilt 1.0.0"},
+    {"bA=1.0 tB=1.0", "rebuilt 1.0"},
     {"bA=412 tB=1.0.0", "upgrade 1.0.0"},
     /* Going back. */
     {"bA=1.0.0+stable bB=1.1.0+stable tA=1.0.0+stable", "downgrade! 1.0.0+stable(downgrade)"},
@@ -41,7 +41,7 @@ static const struct row {
     {"bA=1.0.0+stable bB=1.1.0+stable bA=1.0.0+stable", "none"},
     {"bA=9fc0a1b bB=0a1b2c3 pA=9fc0a1b", "upgrade! 0a1b2c3(replaced)"},
     {"tA=2.0.0 pA=stable tB=1.1.0 TA", "downgrade! 1.1.0(downgrade)"},
-    {"tB=9fc0a1b bA=1.0.0 pB=9fc0a1b", "different"},
+    {"tB=9fc0a1b bA=1.0.0 pB=9fc0a1b", "none"},
     {"tA=0.1.0 pA=2.0.0-rc.2+next bB=1.0.0 tC=2.0.0-rc.1+next",
      "downgrade! 2.0.0-rc.1+next(downgrade)"},
     /* A reproducible revert. */
@@ -80,8 +80,8 @@ static const struct row {
     {"bC=2.0.0-beta.1 tB=1.2.4", "new 1.2.4"},
     {"tA=1.2.3 bB=2.0.0-beta.1 tC=2.0.0-beta.2", "upgrade 2.0.0-beta.2 1.2.3(not_leading)"},
     {"tA=1.2.3 pA=1.3.0 bC=2.0.0-beta.1 tB=1.2.4", "downgrade! 1.2.4(downgrade)"},
-    {"bA=1.2.3 tB=1.2.4 tC=pr-17", "upgrade pr-17 1.2.4(not_leading)"},
-    {"bA=1.6.0 tB=0.0.0-main", "downgrade! 0.0.0-main(downgrade)"},
+    {"bA=1.2.3 tB=1.2.4 tC=pr-17", "upgrade 1.2.4 pr-17(not_leading)"},
+    {"bA=1.6.0 tB=0.0.0-main", "none 0.0.0-main(not_leading)"},
     /* Short tags. */
     {"bA=1.2.3+1.2+1+latest tB=1.2.4+1.2+1+latest", "upgrade 1.2.4+latest+1+1.2"},
     {"bA=1.2.3+1.2 tB=1.3.0+1.3+1", "upgrade 1.3.0+1.3"},
@@ -94,9 +94,8 @@ static const struct row {
     {"bA=1.4.2 tB=1.4.2-hotfix1", "upgrade 1.4.2-hotfix1"},
     {"bA=1.2.3 bB=1.2.3-alpine3.18 tC=1.2.4-alpine3.19 tD=1.2.4", "upgrade 1.2.4 1.2.4-alpine3.19"},
     {"bA=1.2.3-jdk17 bB=1.2.3-jdk21 tC=1.2.4-jdk21 tD=1.2.4-jdk17",
-     "upgrade 1.2.4-jdk17 1.2.4-jdk21"},
-    {"bA=1.2.3-jdk17 tB=1.2.4-jdk21 tC=1.2.4-jdk17",
-     "upgrade 1.2.4-jdk17 1.2.4-jdk21(unused_variant)"},
+     "upgrade 1.2.4-jdk21 1.2.4-jdk17*"},
+    {"bA=1.2.3-jdk17 tB=1.2.4-jdk21 tC=1.2.4-jdk17", "upgrade 1.2.4-jdk21 1.2.4-jdk17*"},
     {"bA=1.2.3+mainline-alpine3.18 tB=1.2.4+mainline-alpine3.18+build-7",
      "upgrade 1.2.4+mainline-alpine3.18"},
     /* A change of scheme. */
@@ -163,8 +162,11 @@ static void request(struct catalog_fixture *fixture, const char *stage, char ver
 
 static void play(struct catalog_fixture *fixture, const char *steps, const char *pipeline)
 {
-    assert_int_equal(shop_pipeline(fixture, "shop", pipeline != NULL ? pipeline : PIPELINE("")),
+    assert_int_equal(shop_pipeline(fixture, "shop", pipeline != NULL ? pipeline : FORWARD_ONLY),
                      OK);
+    if (pipeline == NULL) {
+        shop_set_forward_only(fixture, false);
+    }
     for (; *steps != '\0'; steps += strcspn(steps, " "), steps += *steps == ' ') {
         if (strchr("tbT", steps[0]) != NULL) {
             request(fixture, "test", steps[0], steps[1], steps + 2);
@@ -314,10 +316,26 @@ static void test_difference__reads_only_the_first_32_tags_of_an_image(void **)
     }
 }
 
+/* The offer must agree with the promotion, which follows the rules of the cluster's level. */
+static void test_difference__offers_the_channel_as_the_level_does(void **)
+{
+    for (unsigned level = LEVEL_11; level <= LEVEL_12; level++) {
+        struct story *story = story_open(level, ",\"channel\":\"stable\"", "");
+
+        assert_difference(story, "a/1.4.0-alpine, !b/1.5",
+                          level == LEVEL_11 ? "upgrade 1.5" : "upgrade 1.5+stable");
+        story_play(story, "b/1.5");
+        assert_string_equal(story_tags(story, "stable").text,
+                            level == LEVEL_11 ? "stable=a" : "stable=b");
+        story_end(story);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_difference__stories),
+        cmocka_unit_test(test_difference__offers_the_channel_as_the_level_does),
         cmocka_unit_test(test_difference__rejections_are_indexed_from_level_9_on),
         cmocka_unit_test(
             test_difference__a_rejected_set_counts_until_another_of_its_images_changes),

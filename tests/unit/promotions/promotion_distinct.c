@@ -24,9 +24,9 @@ static struct shop_result approve(struct catalog_fixture *fixture, const char *u
     return shop_commit(fixture, "A");
 }
 
-static void test_distinct__without_it_one_person_counts_twice(void **state)
+static void test_distinct__false_lets_one_person_count_twice(void **state)
 {
-    request(*state, TWO_RULES);
+    request(*state, TWO_RULES ",\"distinct\":false");
     assert_int_equal(approve(*state, "alice").status, OK);
 }
 
@@ -35,11 +35,12 @@ static void test_distinct__wants_a_second_person_of_either_rule(void **state)
 {
     struct shop_result result;
 
-    request(*state, TWO_RULES ",\"distinct\":true");
+    request(*state, TWO_RULES);
     result = approve(*state, "alice");
     assert_string_equal(result.code, "APPROVALS_MISSING");
-    assert_string_equal(result.text, "1 of 2 approvals; 1 more from different people (alice, bob, "
-                                     "carol; alice, dave); requester ci does not count");
+    assert_string_equal(result.text,
+                        "1 of 2 approvals; 1 more required from different people (alice, bob, "
+                        "carol; alice, dave); the requester ci cannot approve");
     assert_int_equal(approve(*state, "bob").status, OK);
 }
 
@@ -50,8 +51,9 @@ static void test_distinct__two_people_of_one_rule_are_not_enough(void **state)
     request(*state, TWO_RULES ",\"distinct\":true");
     assert_int_equal(approve(*state, "bob").status, ERROR_GATE);
     result = approve(*state, "carol");
-    assert_string_equal(result.text,
-                        "1 of 2 approvals; 1 more from alice, dave; requester ci does not count");
+    assert_string_equal(
+        result.text,
+        "1 of 2 approvals; 1 more required from alice, dave; the requester ci cannot approve");
     assert_int_equal(approve(*state, "dave").status, OK);
 }
 
@@ -59,8 +61,10 @@ static void test_distinct__progress_counts_all_rules(void **state)
 {
     request(*state, "\"type\":\"approvals\",\"distinct\":true,\"rules\":[{\"users\":[\"alice\"]},"
                     "{\"users\":[\"alice\",\"bob\"]},{\"users\":[\"bob\",\"carol\"]}]");
-    assert_non_null(strstr(approve(*state, "alice").text, "1 of 3 approvals; 2 more from "));
-    assert_non_null(strstr(approve(*state, "carol").text, "2 of 3 approvals; 1 more from "));
+    assert_non_null(
+        strstr(approve(*state, "alice").text, "1 of 3 approvals; 2 more required from "));
+    assert_non_null(
+        strstr(approve(*state, "carol").text, "2 of 3 approvals; 1 more required from "));
     assert_int_equal(approve(*state, "bob").status, OK);
 }
 
@@ -117,14 +121,15 @@ static void test_seats__as_few_stay_empty_as_in_the_best_seating(void **)
 
     for (unsigned all = 0; all < 1u << (RULES * PEOPLE); all++) {
         struct seats seats = {.wanted = {1, 2, 1}};
-        unsigned lacking, filled;
+        rule_set lacking;
+        unsigned filled;
 
         for (unsigned i = 0; i < PEOPLE; i++) {
             fits[i] = all >> (RULES * i) & ((1u << RULES) - 1);
             seats_add(&seats, bytes_of(&"abcd"[i], 1), fits[i]);
         }
         filled = most_filled(fits, 0, PEOPLE, wanted);
-        assert_int_equal(seats_empty(&seats, &lacking), 4 - filled);
+        assert_int_equal(seats_empty(&seats, ALL_RULES, &lacking), 4 - filled);
         for (unsigned rule = 0; rule < RULES; rule++) {
             fits[PEOPLE] = 1u << rule;
             assert_int_equal(most_filled(fits, 0, PEOPLE + 1, wanted) - filled,
@@ -136,7 +141,7 @@ static void test_seats__as_few_stay_empty_as_in_the_best_seating(void **)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SHOP_TEST(test_distinct__without_it_one_person_counts_twice),
+        SHOP_TEST(test_distinct__false_lets_one_person_count_twice),
         SHOP_TEST(test_distinct__wants_a_second_person_of_either_rule),
         SHOP_TEST(test_distinct__two_people_of_one_rule_are_not_enough),
         SHOP_TEST(test_distinct__progress_counts_all_rules),

@@ -1,6 +1,8 @@
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/evaluation/history_check.h"
 #include "promotion/holds/override.h"
+#include "store/catalog/replay.h"
+#include "tests/lib/outcome_words.h"
 #include "tests/lib/release_fixture.h"
 
 #include <stdio.h>
@@ -72,6 +74,7 @@ static void read_check(struct catalog_fixture *fixture, const char *name, char o
     out[0] = '\0';
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, evaluation);
+    evaluation_to_words(&txn, &promotion, evaluation);
     catalog_read_end(&txn);
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         const struct gate_outcome *gate = &evaluation->gates[i];
@@ -84,16 +87,16 @@ static void read_check(struct catalog_fixture *fixture, const char *name, char o
     free(evaluation);
 }
 
-static void open_shop(struct catalog_fixture *fixture, const char *settings, bool is_forward_only)
+static void open_shop(struct catalog_fixture *fixture, unsigned level, const char *settings,
+                      bool is_forward_only)
 {
-    release_fixture_open(fixture, SHOP_LEVEL_OWN, settings, "");
+    release_fixture_open(fixture, level, settings, "");
     shop_user(fixture, "alice", "**", ACTION_PULL | ACTION_APPROVE);
     shop_user(fixture, "bob", "**", ACTION_PULL | ACTION_APPROVE);
-    if (is_forward_only) {
-        shop_go_forward_only(fixture);
-    }
+    shop_set_forward_only(fixture, is_forward_only);
 }
 
+/* promotion_build_names.c has the texts of LEVEL_12. */
 static void test_history__tells_what_the_record_says(void **)
 {
     static const struct {
@@ -160,7 +163,7 @@ static void test_history__tells_what_the_record_says(void **)
         struct release_result last;
         char text[GATE_TEXT_SIZE];
 
-        open_shop(&fixture, "", is_forward_only);
+        open_shop(&fixture, LEVEL_11, "", is_forward_only);
         last = tell(&fixture, story);
         read_check(&fixture, last.name, text);
         (void)release_commit(&fixture, last);
@@ -181,7 +184,7 @@ static void test_history__names_a_rejection(void **)
     char text[GATE_TEXT_SIZE];
 
     open_shop(
-        &fixture,
+        &fixture, SHOP_LEVEL_OWN,
         ",\"gates\":[{\"id\":\"r\",\"type\":\"approvals\",\"rules\":[{\"users\":[\"bob\"]}]}]",
         true);
     first = tell(&fixture, "1.5.0");
@@ -210,7 +213,7 @@ static void test_forward_only__can_be_overridden(void **)
     struct catalog_fixture fixture;
     struct release_result last;
 
-    open_shop(&fixture, OVERRIDE, true);
+    open_shop(&fixture, SHOP_LEVEL_OWN, OVERRIDE, true);
     last = tell(&fixture, "1.4.0+stable,1.5.0+stable,1.4.0+stable");
     override_history(&fixture, "alice", last.name);
     assert_string_equal(shop_commit(&fixture, last.name).code, "WAS_REPLACED");

@@ -8,6 +8,7 @@
 #include "promotion/pipelines/policy_load.h"
 #include "store/catalog/audit/trail.h"
 #include "tests/lib/gate_fixture.h"
+#include "tests/lib/outcome_words.h"
 #include "tests/lib/release_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
@@ -243,6 +244,7 @@ static struct finding check_holds(struct catalog_fixture *fixture, const char *l
     assert_int_equal(policy_load(&txn, promotion.pipeline, &pipeline, NULL), OK);
     stage = pipeline_stage(pipeline, promotion.to);
     out.has_outcome = hold_check(&txn, stage, &promotion, fixture->time_ms, &out.outcome);
+    outcome_to_words(&txn, &promotion, &out.outcome);
     if (hold_find_blocking(&txn, stage, &promotion, fixture->time_ms, text_of(lifted), &hold)) {
         snprintf(out.blocking, sizeof out.blocking, BYTES_FMT, BYTES_ARG(hold.id));
     }
@@ -314,7 +316,7 @@ static void test_refusal__offers_an_exemption_and_shows_every_freeze_that_it_cov
 {
     struct catalog_fixture *fixture = *state;
     struct gate_outcome outcome;
-    char reason[32];
+    char name[16], reason[32];
 
     request(fixture, PROD(EXEMPTIONS));
     assert_false(check_holds(fixture, "").has_outcome);
@@ -324,7 +326,9 @@ static void test_refusal__offers_an_exemption_and_shows_every_freeze_that_it_cov
     outcome = check_holds(fixture, "").outcome;
     assert_int_equal(count_in(outcome.next, "--freeze"), 1);
     for (unsigned i = 1; i <= EXEMPTION_FREEZES_MAX; i++) {
+        snprintf(name, sizeof name, "F%04u", i);
         snprintf(reason, sizeof reason, "incident-%u", i);
+        assert_int_equal(count_in(outcome.text, name), i > 1); /* The advice has the first. */
         assert_int_equal(count_in(outcome.text, reason), 1);
     }
     assert_int_equal(outcome.tally_at, 0);
@@ -350,8 +354,9 @@ static void exempt_because(struct catalog_fixture *fixture, const char *actor, c
 /* Freezes are listed by their ids. carol agreed before the first of them was set. */
 static void test_exemption__is_recorded_with_every_freeze_and_every_person(void **state)
 {
-    static const char *const words[] = {"incident-1", "incident-2", "alice", "ticket-a",
-                                        "bob",        "ticket-b",   "carol", "ticket-c"};
+    static const char *const words[] = {"F0001", "incident-1", "F0002", "incident-2",
+                                        "alice", "ticket-a",   "bob",   "ticket-b",
+                                        "carol", "ticket-c"};
     struct catalog_fixture *fixture = *state;
     struct gate_outcome outcome;
 

@@ -19,7 +19,7 @@
 constexpr unsigned NO_RIGHT = 0; /* As in an open cluster. */
 
 #define DOCUMENT(supersede)                                                                        \
-    "{\"changes\":{\"users\":[\"alice\"]},\"stages\":["                                            \
+    "{\"changes\":{\"users\":[\"alice\"],\"min\":1},\"stages\":["                                  \
     "{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                              \
     "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\",\"from\":\"dev\","  \
     "\"supersede\":\"" supersede "\"}]}"

@@ -2,6 +2,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/pack.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
@@ -93,6 +94,32 @@ static void origin_of(struct catalog_fixture *fixture, const char *repository,
     snprintf(text, 1024, "%s", json);
     free(json);
     json_decref(origin);
+}
+
+static void test_origin__without_any_field_takes_no_bytes(void **)
+{
+    struct buffer packed;
+
+    buffer_init(&packed, ORIGIN_SIZE_MAX);
+    origin_write(&packed, &(struct image_origin){});
+    assert_int_equal(buffer_view(&packed).size, 0);
+    buffer_release(&packed);
+}
+
+static void test_origin__is_refused_if_it_announces_another_number_of_fields(void **)
+{
+    for (size_t n = 0; n <= ORIGIN_FIELDS_MAX + 1; n++) {
+        struct image_origin origin;
+        struct buffer packed;
+
+        buffer_init(&packed, ORIGIN_SIZE_MAX);
+        pack_array(&packed, n);
+        for (size_t i = 0; i < ORIGIN_PARTS; i++) {
+            pack_text(&packed, "a");
+        }
+        assert_int_equal(origin_read(buffer_view(&packed), &origin) == OK, n == ORIGIN_PARTS);
+        buffer_release(&packed);
+    }
 }
 
 static void test_gate__asks_for_the_job(void **state)
@@ -212,6 +239,8 @@ static void test_audit__names_the_job(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_origin__without_any_field_takes_no_bytes),
+        cmocka_unit_test(test_origin__is_refused_if_it_announces_another_number_of_fields),
         SHOP_TEST(test_gate__asks_for_the_job),
         SHOP_TEST(test_gate__asks_each_part_of_an_index),
         SHOP_TEST(test_gate__needs_an_issuer_and_the_level),

@@ -56,6 +56,7 @@ static void check_audit(struct catalog_fixture *fixture, size_t given, size_t re
 static void test_override__two_people_pass_the_gates_that_they_name(void **state)
 {
     struct catalog_fixture *fixture = *state;
+    char *gates;
     struct promotion promotion;
 
     open_one(fixture, "A", BY_TWO);
@@ -70,10 +71,24 @@ static void test_override__two_people_pass_the_gates_that_they_name(void **state
     promotion = shop_load(fixture, "A");
     assert_int_equal(promotion.state, PROMOTION_COMMITTED);
     assert_int_equal(promotion.n_overrides, 3);
-    assert_non_null(memmem(promotion.gates.data, promotion.gates.size, "overridden by alice, carol",
-                           strlen("overridden by alice, carol")));
+    gates = bytes_to_string(promotion.gates);
+    assert_non_null(strstr(gates, "[\"SAY_OVERRIDDEN\",\"alice, carol\""));
+    free(gates);
     promotion_destroy(&promotion);
     check_audit(fixture, 4, 0, 2);
+}
+
+static void test_override__is_not_used_for_a_gate_that_passes(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    open_one(fixture, "A", BY_TWO);
+    fixture->time_ms += 9 * HOUR_MS;
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "soak,size", 0).status, OK);
+    fixture->time_ms += HOUR_MS;
+    assert_int_equal(shop_commit(fixture, "A").status, OK);
+    check_audit(fixture, 2, 0, 1);
 }
 
 static void test_override__two_accounts_are_one_person(void **state)
@@ -330,6 +345,7 @@ static void test_override__is_refused_whole_if_any_gate_cannot_be_overridden(voi
     struct catalog_fixture *fixture = *state;
 
     open_one(fixture, "A", BY_TWO);
+    shop_set_forward_only(fixture, false); /* The check "history" then only warns. */
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         if (shop_override(fixture, "alice", "A", lists[i], 0).status != ERROR_NOT_ELIGIBLE) {
             fail_msg("%s was not refused", lists[i]);
@@ -421,6 +437,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_override__two_people_pass_the_gates_that_they_name),
+        SHOP_TEST(test_override__is_not_used_for_a_gate_that_passes),
         SHOP_TEST(test_override__two_accounts_are_one_person),
         SHOP_TEST(test_override__is_for_those_who_may_only),
         SHOP_TEST(test_refusal__is_recorded_once_until_something_changes),

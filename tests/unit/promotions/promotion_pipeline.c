@@ -8,6 +8,8 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/views/view.h"
+#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/test.h"
 
 #include <stdio.h>
@@ -17,28 +19,6 @@
 
 #define DEV  "{\"name\":\"dev\",\"repos\":\"dev/*\",\"write\":\"open\"}"
 #define PROD "{\"name\":\"prod\",\"repos\":\"prod/*\",\"write\":\"promotion-only\",\"from\":\"dev\""
-
-static void test_pipeline__a_denied_license_is_one(void **)
-{
-    static const char *const licenses[] = {"GPL-2.0 OR MIT", "NOASSERTION", "GPL v2 or later"};
-
-    for (size_t i = 0; i < 3; i++) {
-        struct pipeline *pipeline = NULL;
-        struct reason why = {""};
-        char text[1024];
-
-        snprintf(text, sizeof text,
-                 "{\"pipeline\":\"p\",\"keys\":{\"ci\":{\"pem\":\"%s\"}},\"stages\":[" DEV "," PROD
-                 ",\"gates\":[{\"id\":\"s\",\"type\":\"sbom\",\"denyLicenses\":[\"%s\"]}]}]}",
-                 "-----BEGIN PUBLIC KEY-----\\n"
-                 "MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\\n"
-                 "-----END PUBLIC KEY-----\\n",
-                 licenses[i]);
-        assert_int_equal(pipeline_parse(bytes_of_string(text), BYTES_NONE, &pipeline, &why), OK);
-        assert_int_equal(pipeline_check_keys(pipeline, &why), i < 2 ? ERROR_INVALID : OK);
-        pipeline_release(pipeline);
-    }
-}
 
 static void test_pipeline__refuses_with_the_place(void **)
 {
@@ -82,7 +62,12 @@ static void test_pipeline__refuses_with_the_place(void **)
          "two gates with the id a"},
         {DEV "," DEV, "two stages with the name dev"},
         {DEV ",{\"name\":\"x\",\"repos\":\"dev/a\",\"write\":\"open\"}", "overlap"},
-        {DEV ",{\"name\":\"x\",\"repos\":\"x/*\",\"write\":\"promotion-only\"}", "no source stage"},
+        {"{\"name\":\"x\",\"repos\":\"x/*\",\"write\":\"promotion-only\"}," DEV, "no source stage"},
+        {"{\"name\":\"x\",\"repos\":\"x/"
+         "*\",\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"1s\"}]}",
+         "it is the first stage, so a push would bypass them"},
+        {DEV ",{\"name\":\"x\",\"repos\":\"x/*\",\"write\":null}",
+         "open, promotion-only or remote"},
         {DEV ",{\"name\":\"x\",\"repos\":\"x/**\",\"write\":\"open\",\"from\":\"dev\"}",
          "the same wildcard"},
         {"{\"name\":\"up\",\"repos\":\"hub/library/*\",\"write\":\"remote\"},"
@@ -116,6 +101,60 @@ static void test_pipeline__refuses_with_the_place(void **)
         if (strstr(why.text, cases[i].sentence) == NULL) {
             fail_msg("case %zu: \"%s\" lacks \"%s\"", i, why.text, cases[i].sentence);
         }
+    }
+}
+
+#define STAGE(name, more) "{\"name\":\"" name "\",\"repos\":\"" name "/*\"" more "}"
+#define WRITE(mode)       ",\"write\":\"" mode "\""
+#define FROM(name)        ",\"from\":\"" name "\""
+
+/* Describes each stage as the first letter of its "write" and the name of its source. */
+static void describe_stages(unsigned level, const char *stages, char out[static 64])
+{
+    struct pipeline *pipeline = NULL;
+    struct reason why = {""};
+    char text[1024];
+
+    snprintf(text, sizeof text, "{\"pipeline\":\"shop\",\"stages\":[%s]}", stages);
+    if (pipeline_parse_at(level, bytes_of_string(text), BYTES_NONE, &pipeline, &why) != OK) {
+        assert_non_null(strstr(why.text, "only after all nodes are upgraded"));
+        snprintf(out, 64, "refused");
+        return;
+    }
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+
+        out += snprintf(out, 4, "%s%c%c", i > 0 ? " " : "",
+                        stage->is_promotion_only ? 'p'
+                        : stage->is_remote       ? 'r'
+                                                 : 'o',
+                        stage->from != NULL ? stage->from->name[0] : '-');
+    }
+    pipeline_release(pipeline);
+}
+
+static void test_pipeline__stages_in_a_row_need_no_write_or_from(void **)
+{
+    static const struct {
+        const char *stages, *meaning;
+        bool is_of_level_11;
+    } cases[] = {
+        {STAGE("a", "") "," STAGE("b", "") "," STAGE("c", ""), "o- pa pb"},
+        {STAGE("a", "") "," STAGE("b", "") "," STAGE("c", FROM("a")), "o- pa pa"},
+        {STAGE("a", WRITE("remote")) "," STAGE("b", ""), "r- pa"},
+        {STAGE("a", WRITE("open")) "," STAGE("b", WRITE("promotion-only")), "o- pa"},
+        {STAGE("a", FROM("b")) "," STAGE("b", WRITE("open")), "pb o-"},
+        {STAGE("a", WRITE("open")) "," STAGE("b", WRITE("open")) "," STAGE("c", WRITE("remote")),
+         "o- o- r-", true},
+        {STAGE("a", WRITE("open")) "," STAGE("b", WRITE("open") FROM("a")), "o- oa", true},
+    };
+    char meaning[64];
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        describe_stages(LEVEL_12, cases[i].stages, meaning);
+        assert_string_equal(meaning, cases[i].meaning);
+        describe_stages(LEVEL_11, cases[i].stages, meaning);
+        assert_string_equal(meaning, cases[i].is_of_level_11 ? cases[i].meaning : "refused");
     }
 }
 
@@ -281,7 +320,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pipeline__refuses_with_the_place),
-        cmocka_unit_test(test_pipeline__a_denied_license_is_one),
+        cmocka_unit_test(test_pipeline__stages_in_a_row_need_no_write_or_from),
         cmocka_unit_test(test_pipeline__revision_is_of_the_meaning),
         cmocka_unit_test(test_any__is_mandatory_when_a_part_is),
         cmocka_unit_test(test_pipeline__what_is_kept_can_be_read_again),

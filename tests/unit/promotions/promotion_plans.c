@@ -301,7 +301,7 @@ static void test_withdrawal__every_image_must_be_a_release_that_may_leave(void *
          OK,
          {{"test", "old", .tags = {"stable"}},
           LEAVES(.image = "old", .tags = {"1.0.0"}, .keeps_release = true)}},
-        {"the only current release", ERROR_CONFLICT, {LEAVES(.image = "current")}},
+        {"the head, above an earlier release", OK, {LEAVES(.image = "current")}},
         {"the only current release, for an earlier one",
          OK,
          {{"test", "old", .tags = {"stable"}}, LEAVES(.image = "current")}},

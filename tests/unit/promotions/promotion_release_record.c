@@ -3,11 +3,12 @@
  * apply, so the limits are part of the rules. The steps are explained in release_story.h. */
 
 #include "promotion/policy/pipeline.h"
-#include "promotion/releases/kept_tags.h"
 #include "promotion/releases/list_changes.h"
+#include "promotion/releases/migrations/kept_tags.h"
 #include "promotion/releases/migrations/level_8.h"
-#include "promotion/releases/precedent.h"
-#include "promotion/releases/succession.h"
+#include "promotion/releases/migrations/precedent.h"
+#include "promotion/releases/migrations/succession.h"
+#include "promotion/releases/objection.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/release_story.h"
 
@@ -145,8 +146,9 @@ static void test_releases__follow_what_happens_outside_of_promotions(void **)
         {"=open, 1.0.0, 1.1.0, ~1.0.0", "", "*1.0.0", .revision = 1},
         {"!1.0.0, !1.1.0, =import, ~1.1.0", "", ""},
         /* A rollback that names only tags withdraws nothing for an earlier rollback. */
-        {"1.0.0-alpine, 1.0.0+stable, 1.0.0-alpine/stable, 1.1.0+stable, <2, 1.2.0+stable, <-5", "",
-         "1.0.0-alpine *1.0.0 -1.1.0 -1.2.0"},
+        {"level 11: 1.0.0-alpine, 1.0.0+stable, 1.0.0-alpine/stable, 1.1.0+stable, <2, "
+         "1.2.0+stable, <-5",
+         "", "1.0.0-alpine *1.0.0 -1.1.0 -1.2.0"},
         /* Only the 1,000 newest tags and the channels count. */
         {"=open, ^2.0.0, ^new/b{999}", "", "2.0.0 *new"},
         {"=open, ^2.0.0, ^old/lts, ^new/b{1000}", "", "old *new"},
@@ -202,7 +204,7 @@ static void test_withdrawal__is_the_last_event_of_the_image(void **)
         {"^1.0.0", "1.0.0", "none"},
         {"1.0.0, 1.1.0, <1", "1.1.0", "rollback by promotion"},
         {"1.0.0, 1.1.0, <1, ^1.1.0/next", "1.1.0", "lifted"},
-        {"1.0.0, 1.1.0, <1, 1.1.0, ^1.1.0/next", "1.1.0", "lifted by promotion"},
+        {"=lenient, 1.0.0, 1.1.0, <1, 1.1.0, ^1.1.0/next", "1.1.0", "lifted by promotion"},
         {"2.0.0, 1.9.1, -1.9.1", "1.9.1", "name by promotion"},
     };
 
@@ -214,7 +216,7 @@ static void test_withdrawal__is_the_last_event_of_the_image(void **)
 static void test_withdrawal__by_a_tag_covers_only_the_moves_that_are_certain(void **)
 {
     for (unsigned n_pushes = 253; n_pushes <= 254; n_pushes++) {
-        struct story *story = story_tell(NULL, "=open, a/stable");
+        struct story *story = story_tell(NULL, "level 11: =open, a/stable");
 
         for (unsigned i = 0; i < n_pushes; i++) {
             story_play(story, i % 2 == 0 ? "^x/stable" : "^y/stable");
@@ -349,11 +351,11 @@ static void test_level_8__keeps_the_last_revisions_or_all_if_it_cannot_tell(void
 static void say_precedent(struct story_view *view, const struct story *, const char *image,
                           struct story_answer *answer)
 {
-    static const char *const kinds[] = {"none",    "older",    "rejected", "lowers",
-                                        "returns", "replaced", "withdrawn"};
+    static const char *const kinds[] = {"none",   "older",   "rejected", "rebuilt",
+                                        "lowers", "returns", "replaced", "withdrawn"};
     struct promotion_item item = {.source = release_repository("dev"), .target = view->part.only};
     struct promotion_request_item tags = {.n_tags = 0};
-    struct precedent found;
+    struct objection found;
 
     digest_of(DIGEST_SHA256, bytes_of(image, strcspn(image, "/")), &item.root);
     release_split_tags(strchr(image, '/') + 1, &tags);
@@ -361,9 +363,9 @@ static void say_precedent(struct story_view *view, const struct story *, const c
         item.tags[item.n_tags].name = tags.tags[item.n_tags];
     }
     precedent_find(&view->txn, view->part.stage, &item, &found);
-    story_say(answer, "%s%s", kinds[found.kind], precedent_goes_back(&found) ? "!" : "");
-    if (found.tag.size > 0) {
-        story_say(answer, BYTES_FMT, BYTES_ARG(found.tag));
+    story_say(answer, "%s%s", kinds[found.kind], objection_goes_back(&found) ? "!" : "");
+    if (found.tag[0] != '\0') {
+        story_say(answer, "%s", found.tag);
     }
 }
 
@@ -434,6 +436,7 @@ static void test_succession__goes_by_versions_and_then_by_requests(void **)
     } rows[] = {{"?1.4.0, ?1.5.0", true},
                 {"?1.5.0, ?1.4.0", false},
                 {"?1.5.0, ?again/1.5.0", true},
+                {"?1.5.0+eu, ?1.5.0+us", true},
                 {"?9fc0a1b, ?0a1b2c3", true}};
 
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -443,10 +446,10 @@ static void test_succession__goes_by_versions_and_then_by_requests(void **)
         struct story_view view;
 
         story_view_open(story, 0, &view);
-        if (succession_follows(&view.txn, view.part.stage, &last, last.items, &first,
-                               first.items) != rows[i].last_follows ||
-            succession_follows(&view.txn, view.part.stage, &first, first.items, &last,
-                               last.items) == rows[i].last_follows) {
+        if (item_follows(&view.txn, view.part.stage, &last, last.items, &first, first.items) !=
+                rows[i].last_follows ||
+            item_follows(&view.txn, view.part.stage, &first, first.items, &last, last.items) ==
+                rows[i].last_follows) {
             fail_msg("%s", rows[i].steps);
         }
         story_view_close(&view);

@@ -35,10 +35,10 @@ static void test_name__is_the_most_telling_tag(void **)
         {"a/1.4+1.4.2+1.5", "", "1.4.2"},
         {"a/1.4.0", "latest+1.5.0", "1.5.0"},
         {"a/latest", "stable+9fc0a1b", "9fc0a1b"},
-        {"a/0-main+9fc0a1b, b/0-main, a/0-main", "", "9fc0a1b"},
-        {"a/3+9fc0a1b, b/3, a/3", "", "9fc0a1b"},
-        {"a/3+eu-1, b/3+eu-1, a/3+eu-1", "eu-1", "3"},
-        {"a/eu-1, b/eu-1, a/eu-1", "", "eu-1"},
+        {"=lenient, a/0-main+9fc0a1b, b/0-main, a/0-main", "", "9fc0a1b"},
+        {"=lenient, a/3+9fc0a1b, b/3, a/3", "", "9fc0a1b"},
+        {"=lenient, a/3+eu-1, b/3+eu-1, a/3+eu-1", "eu-1", "3"},
+        {"=lenient, a/eu-1, b/eu-1, a/eu-1", "", "eu-1"},
         {"a/1.4.2, a/1.5.0, b/2.0.0", "", "1.4.2", .revision = 1},
         {"a/1.4.2, ^a/0x{31}", "", "1.4.2"},
         {"a/1.4.2, ^a/0x{32}", "", "0x0001"},
@@ -98,10 +98,10 @@ static void test_highest__is_the_version_that_a_tool_would_select(void **)
         {"9fc0a1b", "", "no version"},
         {"1.0.0, 1.1.0", "", "1.1.0"},
         {"1.0.0, 1.1.0, 9fc0a1b", "", "1.1.0"},
-        {"1.5.0+stable, 1.4.3+stable", "", "1.5.0"},
+        {"=lenient, 1.5.0+stable, 1.4.3+stable", "", "1.5.0"},
         {"1.0.0, 1.1.0, <1", "", "1.0.0"},
-        {"1.5.0+stable, 1.4.3+stable, ^1.4.3/b{997}", "", "1.5.0"},
-        {"1.5.0+stable, 1.4.3+stable, ^1.4.3/b{998}", "", "1.4.3"},
+        {"=lenient, 1.5.0+stable, 1.4.3+stable, ^1.4.3/b{997}", "", "1.5.0"},
+        {"=lenient, 1.5.0+stable, 1.4.3+stable, ^1.4.3/b{998}", "", "1.4.3"},
     };
 
     story_check(rows, COUNT(rows), say_highest);
@@ -195,7 +195,7 @@ static void test_replaced__is_the_same_before_and_after_the_commit(void **)
         {"2.0.0, ?1.9.1", "1.9.1", "none *2.0.0"},
         {"2.0.0, 1.9.1, ?1.9.2", "1.9.2", "1.9.1 *2.0.0"},
         {"2.0.0, 1.9.1, ?3.0.0", "3.0.0", "2.0.0 *3.0.0"},
-        {"1.0.0, ?9fc0a1b", "9fc0a1b", "1.0.0 *9fc0a1b"},
+        {"1.0.0, ?9fc0a1b", "9fc0a1b", "none *1.0.0"},
         {"2.0.0, 1.9.1, ?1.9.1/lts", "1.9.1", "1.9.1 *2.0.0"},
         {"1.0.0+stable, 2.0.0, ?2.1.0+stable", "2.1.0", "1.0.0 *2.1.0"},
         {"1.0.0+lts, 2.0.0+stable, ?2.1.0+lts+stable", "2.1.0", "2.0.0 *2.1.0"},
@@ -250,7 +250,7 @@ static void test_channel__leaves_a_final_release_only_as_the_source_says(void **
         {"1.0.0+stable", "2.0.0", "may move"},
         {"1.0.0", "2.0.0-rc.1", "may move"},
         {"1.0.0-rc.1+stable", "2.0.0-rc.1", "may move"},
-        {"0.9.0, 1.0.0+stable, <1", "2.0.0-rc.1", "may move"},
+        {"0.9.0, 1.0.0+stable, <1", "2.0.0-rc.1", "0.9.0"},
     };
 
     story_check(rows, COUNT(rows), say_final);
@@ -261,40 +261,38 @@ static void test_channel__leaves_a_final_release_only_as_the_source_says(void **
 static void say_lockfile(struct story_view *view, const struct story *story, const char *wanted,
                          struct story_answer *answer)
 {
-    bool wants_leader = strcmp(wanted, "*") == 0;
-    const struct lockfile_rules rules = {.tag = text_of(wants_leader ? "" : wanted),
-                                         .wants_leader = wants_leader};
+    static const char *const failures[] = {[LOCKFILE_OMITTED] = "omitted",
+                                           [LOCKFILE_NO_TAG] = "no tag",
+                                           [LOCKFILE_WITHDRAWN] = "withdrawn"};
     struct lockfile_choice choice;
+    enum lockfile_outcome outcome = lockfile_choose(
+        &view->txn, &view->part, &(struct lockfile_rules){.tag = text_of(wanted)}, &choice);
 
-    if (!lockfile_choose(&view->txn, &view->part, &rules, &choice)) {
-        story_say(answer, "nothing");
+    if (outcome != LOCKFILE_PINNED) {
+        story_say(answer, "%s", failures[outcome]);
         return;
     }
-    story_say(answer, "%s%s/" BYTES_FMT, choice.is_withdrawn ? "-" : "",
-              story_name(story, &choice.digest), BYTES_ARG(choice.tag));
-    if (choice.leader[0] != '\0') {
-        story_say(answer, "*%s", choice.leader);
-    }
+    story_say(answer, "%s/" BYTES_FMT, story_name(story, &choice.digest), BYTES_ARG(choice.tag));
 }
 
-/* The argument is a tag, or "*" for the leader. A '*' in the answer marks another leader. */
+/* The argument is a tag, or empty for the main channel. */
 static void test_lockfile__pins_the_release_that_its_rules_select(void **)
 {
     static const struct story_row rows[] = {
-        {"a/2.0.0, b/1.9.1+lts", "", "b/1.9.1 *2.0.0"},
-        {"a/2.0.0, b/1.9.1+lts", "*", "a/2.0.0"},
+        {"a/2.0.0, b/1.9.1+lts", "", "a/2.0.0"},
+        {"a/2.0.0, b/1.9.1+lts", "lts", "b/lts"},
         {"a/1.0.0+stable, b/1.1.0+next", "stable", "a/stable"},
-        {"a/1.0.0+stable, b/1.1.0+next", "lts", "nothing"},
+        {"a/1.0.0+stable, b/1.1.0+next", "lts", "no tag"},
         {"a/1.0.0+stable, b/1.1.0+stable", "stable", "a/stable", .revision = 1},
         {"a/1.0.0, b/1.1.0+next, <1", "", "a/1.0.0"},
-        {"a/1.0.0, b/1.1.0+next, <1", "next", "-b/next"},
-        /* No release is current. */
-        {"a/1.0.0, b/1.1.0, ~1.1.0", "", "a/1.0.0"},
-        {"a/1.0.0, b/1.1.0, <1, ~1.0.0", "", "-b/1.1.0"},
-        {"a/1.0.0, ~1.0.0", "", "nothing"},
-        /* A release of that time had lost its tag. */
+        {"a/1.0.0, b/1.1.0+next, <1", "next", "a/next"},
+        {"a/1.0.0+0a1b2c3, b/1.1.0, <@1.1.0", "", "a/1.0.0"},
+        {"a/1.0.0, b/1.1.0, <1", "1.1.0", "withdrawn"},
+        /* The head has lost its tag. */
+        {"a/1.0.0, b/1.1.0, ~1.1.0", "", "withdrawn"},
+        {"a/1.0.0, b/1.1.0, <1, ~1.0.0", "", "withdrawn"},
+        {"a/1.0.0, ~1.0.0", "", "omitted"},
         {"a/2.0.0, b/1.9.1, ~1.9.1, api:1.0.0", "", "a/2.0.0", .revision = 3},
-        {"a/2.0.0, b/1.9.1, ~2.0.0, api:1.0.0", "*", "b/1.9.1", .revision = 3},
     };
 
     story_check(rows, COUNT(rows), say_lockfile);
@@ -309,13 +307,13 @@ static void test_lockfile__omits_a_chart_only_on_request(void **)
 
     chart.artifact_type = text_of(ARTIFACT_CHART);
     assert_int_equal(fixture_put(&story->fixture, &chart), OK);
-    story_play(story, "^image/2.0.0, ^chart/0.1.1{1}");
+    story_play(story, "^chart/0.1.1{1}");
     story_view_open(story, 0, &view);
     for (unsigned omits = 0; omits < 2; omits++) {
         const struct lockfile_rules rules = {.omits_charts = omits};
 
-        assert_true(lockfile_choose(&view.txn, &view.part, &rules, &choice));
-        assert_string_equal(story_name(story, &choice.digest), omits ? "image" : "chart");
+        assert_int_equal(lockfile_choose(&view.txn, &view.part, &rules, &choice),
+                         omits ? LOCKFILE_OMITTED : LOCKFILE_PINNED);
     }
     story_view_close(&view);
     story_end(story);

@@ -3,9 +3,9 @@
  * and after the migration. promotion_releases_random.c has generated histories. */
 
 #include "promotion/pipelines/policy_load.h"
-#include "promotion/releases/kept_tags.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/lockfile.h"
+#include "promotion/releases/migrations/kept_tags.h"
 #include "promotion/retention/protection.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/release_story.h"
@@ -21,6 +21,8 @@ static const struct history {
     const char *steps, *answer;
     bool needs_level_9; /* It cannot happen before, differed then, or it leaves no trace in the
                            tags. */
+    const char
+        *now; /* The answer from LEVEL_12 on, if that is another. Empty: a step is refused. */
 } histories[] = {
     {"1.0.0, 1.1.0, 2.0.0", "*2.0.0"},
     {"2.0.0+stable, 1.9.1", "*2.0.0 @1.9.1"},
@@ -31,63 +33,67 @@ static const struct history {
     {"1.0.0+stable, 1.1.0+stable, 1.0.0/stable", "*1.0.0"},
     {"1.0.0+stable, 1.1.0", "1.0.0 *1.1.0"},
     {"1.2.3, 1.2.3-alpine", "*1.2.3 @1.2.3-alpine"},
-    {"1.2.3, 1.2.3-alpine, 1.2.4-alpine", "1.2.3 *1.2.4-alpine"},
+    {"1.2.3, 1.2.3-alpine, 1.2.4-alpine", "1.2.3 *1.2.4-alpine", .now = "*1.2.3 @1.2.4-alpine"},
     {"1.2.3-alpine, 1.2.3, 1.2.4", "1.2.3-alpine *1.2.4"},
     {"1.4.2, 1.4.2-hotfix1, 1.4.2-hotfix2", "*1.4.2-hotfix2", true},
     {"1.4.2, 1.4.2-hotfix, 1.4.2-hotfix-2, 1.4.3", "*1.4.3", true},
     {"1.4.2-b99, 1.4.2-b105, 1.5.0-b106", "*1.5.0-b106", true},
     {"1.4.2, 1.4.2-hotfix-login", "*1.4.2 @1.4.2-hotfix-login"},
     {"1.2.3-alpine3.9, 1.2.3-alpine3.19, 1.2.4-alpine3.20", "*1.2.4-alpine3.20", true},
-    {"1.2.3-jdk21, 1.2.3-jdk17", "1.2.3-jdk21 *1.2.3-jdk17"},
+    {"1.2.3-jdk21, 1.2.3-jdk17", "1.2.3-jdk21 *1.2.3-jdk17", .now = "*1.2.3-jdk21 @1.2.3-jdk17"},
     {"1.8.0+1.8+1, 1.9.1+1.9+1, 2.0.0+2.0+2", "1.9.1 *2.0.0"},
     {"1.9.1/1, 1.9.1, 2.0.0", "1.9.1 *2.0.0"},
-    {"1.9.0+stable, 2.0.0-rc.1+next, 2.0.0-rc.2+next", "1.9.0 *2.0.0-rc.2"},
+    {"1.9.0+stable, 2.0.0-rc.1+next, 2.0.0-rc.2+next", "1.9.0 *2.0.0-rc.2",
+     .now = "*1.9.0 @2.0.0-rc.2"},
     {"1.9.0, 2.0.0-rc.1, 1.9.1", "2.0.0-rc.1 *1.9.1"},
     {"1.9.0, 2.0.0-rc.1, 2.0.0", "*2.0.0"},
     {"1.2.2, 1.2.3-rc.1, 1.2.3-rc.1/1.2.3", "*1.2.3-rc.1"},
     {"24.10.0, 24.11.0, 1.0.0", "*24.11.0 @1.0.0"},
     {"24.10.0+stable, 24.11.0+stable, 1.0.0+stable, 1.1.0+stable", "*1.1.0"},
-    {"1.4.0, 15.0.0, 15.0.0/1.5.0, 1.6.0", "*1.6.0"},
+    {"1.4.0, 15.0.0, 15.0.0/1.5.0, 1.6.0", "*1.6.0", .now = "*15.0.0 @1.6.0"},
     {"411, 412, 1.0.0", "412 *1.0.0"},
     {"2026.11.2, 2026.12.1, 1.0.0", "2026.12.1 *1.0.0"},
     {"9fc0a1b, 0a1b2c3, 1234567", "*1234567"},
-    {"1.0.0, 9fc0a1b", "1.0.0 *9fc0a1b"},
+    {"1.0.0, 9fc0a1b", "1.0.0 *9fc0a1b", .now = "*1.0.0 @9fc0a1b"},
     {"9fc0a1b, 1.0.0", "*1.0.0"},
     {"a/latest, b/latest, c/latest", "*c"},
     {"a/eu-1, b/eu-1, 9fc0a1b", "b *9fc0a1b"},
     {"abcdefa, 9fc0a1b", "*9fc0a1b"},
     {"1.0.0+stable, 1.1.0+stable, <-1", "*1.0.0 -1.1.0"},
     {"1.0.0+stable, 1.1.0+stable, 1.2.0+stable, <-1", "*1.0.0 -1.1.0 -1.2.0"},
-    {"1.0.0+stable, 1.1.0+stable, <-1, <-2", "*1.1.0 -1.0.0"},
+    {"1.0.0+stable, 1.1.0+stable, <-1, <-2", "*1.1.0 -1.0.0", .now = "1.0.0 *1.1.0"},
     {"1.0.0+stable, 1.1.0+stable, <-1, 1.1.0/stable, 1.2.0+stable", "*1.2.0"},
     {"1.2.3+1.2, 1.2.4+1.2, <-1", "*1.2.3 -1.2.4"},
     {"1.0.0+stable, 1.1.0, 1.1.0/stable, <-2", "*1.0.0 -1.1.0"},
-    {"1.0.0+stable, 1.1.0, 1.1.0/stable, <2", "*1.0.0 -1.1.0", true},
-    {"1.0.0+stable, 0.9.1, 1.1.0+next, 1.1.0/stable, <3", "0.9.1 *1.0.0 -1.1.0", true},
-    {"1.0.0+stable, 1.1.0, 1.1.0/stable, <2, <3", "*1.1.0 -1.0.0", true},
-    {"1.2.3+1.2, 1.2.4, 1.2.4/1.2, <2", "*1.2.3 -1.2.4", true},
-    {"1.0.0+stable, 1.1.0, -1.0.0, 1.1.0/stable, <3", "*1.1.0 -1.0.0", true},
+    {"1.0.0+stable, 1.1.0, 1.1.0/stable, <2", "*1.0.0 -1.1.0", true, .now = "@1.0.0 *1.1.0"},
+    {"1.0.0+stable, 0.9.1, 1.1.0+next, 1.1.0/stable, <3", "0.9.1 *1.0.0 -1.1.0", true,
+     .now = "@1.0.0 0.9.1 *1.1.0"},
+    {"1.0.0+stable, 1.1.0, 1.1.0/stable, <2, <3", "*1.1.0 -1.0.0", true, .now = "*1.1.0"},
+    {"1.2.3+1.2, 1.2.4, 1.2.4/1.2, <2", "*1.2.3 -1.2.4", true, .now = "*1.2.4"},
+    {"1.0.0+stable, 1.1.0, -1.0.0, 1.1.0/stable, <3", "*1.1.0 -1.0.0", true, ""},
     {"9fc0a1b, 0a1b2c3, 9fc0a1b", "*9fc0a1b", true},
     {"9fc0a1b, 0a1b2c3, <1", "*9fc0a1b -0a1b2c3", true},
-    {"9fc0a1b, 0a1b2c3, 9fc0a1b, <2", "*0a1b2c3 -9fc0a1b", true},
+    {"9fc0a1b, 0a1b2c3, 9fc0a1b, <2", "*0a1b2c3 -9fc0a1b", true, .now = "*0a1b2c3 9fc0a1b"},
     {"1.0.0, 1.1.0, 1.2.0, 1.3.0, <1", "*1.0.0 -1.1.0 -1.2.0 -1.3.0", true},
-    {"1.0.0, 1.1.0, <1, <2", "*1.1.0 -1.0.0", true},
-    {"1.0.0, 1.1.0, <<1, <2", "*1.1.0 -1.0.0", true},
+    {"1.0.0, 1.1.0, <1, <2", "*1.1.0 -1.0.0", true, .now = "*1.1.0"},
+    {"1.0.0, 1.1.0, <<1, <2", "*1.1.0 -1.0.0", true, .now = "*1.1.0"},
     {"1.0.0, 1.1.0, <1, 1.1.0", "*1.1.0", true},
     {"2.0.0, 1.9.1, 2.0.1, <2", "*2.0.0 1.9.1 -2.0.1", true},
-    {"1.0.0, 9fc0a1b, 1.0.1, <2", "1.0.0 *9fc0a1b -1.0.1", true},
+    {"1.0.0, 9fc0a1b, 1.0.1, <2", "1.0.0 *9fc0a1b -1.0.1", true, .now = "*1.0.0 9fc0a1b -1.0.1"},
     {"1.0.0, 1.0.0/1.1.0, <1, 1.0.1", "*1.0.1", true},
-    {"24.10.0, 24.11.0, 1.0.0, -24.11.0", "*1.0.0 -24.11.0", true},
+    {"24.10.0, 24.11.0, 1.0.0, -24.11.0", "*1.0.0 -24.11.0", true,
+     .now = "*24.10.0 1.0.0 -24.11.0"},
     {"2.0.0+stable, 1.9.1, -2.0.0, 1.9.2+stable, <3", "*1.9.1 -2.0.0 -1.9.2", true},
     {"2.0.0, 1.9.1, -2.0.0, <2", "*2.0.0 1.9.1", true},
     /* Several lines, variants and channels. */
     {"1.5.0, 1.4.2, 1.4.3", "*1.5.0 @1.4.3"},
-    {"1.3.0-alpine, 1.2.0", "1.3.0-alpine *1.2.0"},
-    {"1.0.0, 9fc0a1b, 0a1b2c3", "1.0.0 *0a1b2c3"},
+    {"1.3.0-alpine, 1.2.0", "1.3.0-alpine *1.2.0", .now = "*1.3.0-alpine @1.2.0"},
+    {"1.0.0, 9fc0a1b, 0a1b2c3", "1.0.0 *0a1b2c3", .now = "*1.0.0 @0a1b2c3"},
     {"1.0.0+lts, 1.1.0+stable, 1.2.0", "1.0.0 1.1.0 *1.2.0"},
     {"1.5.0+stable, 1.4.3+stable", "*1.4.3"},
-    {"0.9.0+old, 1.5.0+stable+lts, 1.4.3+stable", "0.9.0 *1.5.0 @1.4.3"},
-    {"1.9.0+1, 2.5.0+stable+lts, 2.4.3+stable", "1.9.0 *2.5.0 @2.4.3"},
+    {"0.9.0+old, 1.5.0+stable+lts, 1.4.3+stable", "0.9.0 *1.5.0 @1.4.3",
+     .now = "0.9.0 1.5.0 *1.4.3"},
+    {"1.9.0+1, 2.5.0+stable+lts, 2.4.3+stable", "1.9.0 *2.5.0 @2.4.3", .now = "1.9.0 2.5.0 *2.4.3"},
     {"24.10.0+stable, 24.11.0+stable, 1.0.0+stable, 1.1.0", "1.0.0 *1.1.0"},
     {"a/stable, b/stable, <-1", "*a -b"},
     {"1.0.0+1.0+stable, 1.0.1+1.0+stable, <1, 1.1.0", "1.0.0 *1.1.0 -1.0.1", true},
@@ -103,7 +109,7 @@ static const struct history {
     {"api:2.0.0&1.0.0, api:2.1.0&1.1.0, <*1", "*1.0.0 -1.1.0", true},
     {"api:0.9.0&1.0.0, api:1.0.0&1.0.0-alpine, <*1", "*1.0.0 -1.0.0-alpine", true},
     {"api:2.0.0&1.0.0+stable, 0.9.1, 1.1.0+next, api:2.1.0&1.1.0/stable, <*3",
-     "0.9.1 *1.0.0 -1.1.0", true},
+     "0.9.1 *1.0.0 -1.1.0", true, .now = "@1.0.0 0.9.1 *1.1.0"},
 };
 
 static void assert_answer(struct story *story, const char *steps, const char *answer,
@@ -138,12 +144,22 @@ static void assert_nothing_is_recorded(struct story *story)
 
 static void test_releases__follow_the_rules(void **)
 {
-    for (size_t i = 0; i < COUNT(histories); i++) {
-        struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
+    for (size_t i = 0; i < 2 * COUNT(histories); i++) {
+        bool is_old = i % 2 == 1;
+        struct history history = histories[i / 2];
+        struct story *story;
 
-        story_play(story, histories[i].steps);
-        assert_answer(story, histories[i].steps, histories[i].answer, "the stored list");
-        assert_last_revision(story, &histories[i]);
+        if (!is_old && history.now != NULL && history.now[0] == '\0') {
+            continue;
+        }
+        story = story_open(is_old ? LEVEL_11 : SHOP_LEVEL_OWN, "", "");
+        if (!is_old) {
+            story_play(story, "=lenient");
+            history.answer = history.now != NULL ? history.now : history.answer;
+        }
+        story_play(story, history.steps);
+        assert_answer(story, history.steps, history.answer, "the stored list");
+        assert_last_revision(story, &history);
         story_end(story);
     }
 }
@@ -188,6 +204,23 @@ static void test_releases__from_before_the_upgrade_can_be_restored(void **)
     }
 }
 
+static void test_releases__follow_a_rollback(void **)
+{
+    static const char *const rows[][2] = {
+        /* A hotfix has replaced 1.4.0 meanwhile. */
+        {"2.0.0, 1.4.0, 1.5.0, 1.4.1, <@1.5.0", "*2.0.0 @1.4.1 -1.5.0"},
+        /* It is no longer withdrawn, although its only tag was pushed and does not return. */
+        {"b/1.5.0, h/1.4.1, ^h/build-15, ~1.4.1, api:1.0.0, -h, ~build-15, <3", "*b"},
+    };
+
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct story *story = story_tell(NULL, rows[i][0]);
+
+        assert_answer(story, rows[i][0], rows[i][1], "the list");
+        story_end(story);
+    }
+}
+
 static void test_releases__beyond_the_limits_are_reported(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
@@ -211,7 +244,7 @@ static void test_releases__beyond_the_limits_are_reported(void **)
 
 static void test_releases__of_a_revived_request_do_not_replace_later_ones(void **)
 {
-    struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
+    struct story *story = story_open(LEVEL_11, "", "");
     struct release_result old = story_request(story, "9fc0a1b");
 
     story_play(story, "0a1b2c3");
@@ -287,8 +320,8 @@ static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void 
     } rows[] = {
         {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0", "yyy", "yyy"},
         {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0, 1.1.0+1.1", "-yyy", "yyyy"},
-        {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0, 1.1.0+1.1, 1.2.0+1.2", "---yy", "yy-yy"},
-        {"1.0.0+lts, 1.0.1+lts, 1.1.0, 1.2.0, 1.3.0", "yy-yy", "yy-yy"},
+        {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0, 1.1.0+1.1, 1.2.0+1.2", "--yyy", "yy-yy"},
+        {"1.0.0+lts, 1.0.1+lts, 1.1.0, 1.2.0, 1.3.0", "yyyyy", "yy-yy"},
         {"1.0.0, 1.1.0, 1.2.0, <1, <3", "y-y", "y-y"},
     };
 
@@ -339,8 +372,9 @@ static void test_names__are_the_same_in_lists_and_lockfiles(void **)
         catalog_read(story->fixture.catalog, &txn);
         part.only = release_repository("test");
         part.stage = repository_stage(&txn, part.only, &pipeline);
-        assert_true(
-            lockfile_choose(&txn, &part, &(struct lockfile_rules){.tag = BYTES_NONE}, &choice));
+        assert_int_equal(
+            lockfile_choose(&txn, &part, &(struct lockfile_rules){.tag = BYTES_NONE}, &choice),
+            LOCKFILE_PINNED);
         releases_open_stored(&txn, part.stage, part.only, &stored);
         assert_true(
             bytes_equal_string(releases_name_of(&stored, &choice.digest, NULL, 0), rows[i][1]));
@@ -360,7 +394,7 @@ static void test_withdrawal__restarts_the_soak_time(void **)
     struct catalog_fixture *fixture = &story->fixture;
     struct release_result open;
 
-    story_play(story, "1.0.0, 1.1.0");
+    story_play(story, "=lenient, 1.0.0, 1.1.0");
     open = release_request(fixture, "prod", story_image(story, "1.1.0"), "1.1.0");
     story_play(story, "<1");
     fixture->time_ms += 2 * HOUR_MS;
@@ -396,9 +430,9 @@ static void test_rollback__of_a_retag_keeps_the_tag_out_of_the_next_stage(void *
     old = release_request(fixture, "prod", image, "1.0.0+stable");
     retagged = release_request(fixture, "prod", image, "1.1.0");
     story_play(story, "<3");
-    assert_string_equal(release_commit(fixture, retagged).last.code, "RELEASE_CHANGED");
+    assert_string_equal(release_commit(fixture, retagged).last.code, "STAGE_MISSING");
     assert_true(release_commit(fixture, old).is_committed);
-    assert_true(release_promote(fixture, "prod", image, "1.1.0").is_committed);
+    assert_false(release_promote(fixture, "prod", image, "1.1.0").is_committed);
     story_end(story);
 }
 
@@ -442,7 +476,7 @@ static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void *
     };
 
     for (size_t i = 0; i < COUNT(cases); i++) {
-        struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
+        struct story *story = story_open(LEVEL_11, "", "");
         struct release_result open;
 
         story_play(story, cases[i][0]);
@@ -486,7 +520,7 @@ static void test_withdrawal__frees_short_tags_but_not_versions(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
 
-    story_play(story, "1.0.0, 1.1.0+1.1+next, <<1");
+    story_play(story, "=lenient, 1.0.0, 1.1.0+1.1+next, <<1");
     assert_int_equal(story_request(story, "other/1.1.0").last.error, ERROR_CONFLICT);
     story_play(story, "1.1.1+1.1+next, 1.1.0");
     story_end(story);
@@ -502,6 +536,7 @@ int main(void)
         cmocka_unit_test(test_names__are_the_same_in_lists_and_lockfiles),
         cmocka_unit_test(test_releases__are_the_same_before_and_after_an_upgrade),
         cmocka_unit_test(test_releases__from_before_the_upgrade_can_be_restored),
+        cmocka_unit_test(test_releases__follow_a_rollback),
         cmocka_unit_test(test_releases__beyond_the_limits_are_reported),
         cmocka_unit_test(test_releases__of_a_revived_request_do_not_replace_later_ones),
         cmocka_unit_test(test_withdrawal__restarts_the_soak_time),

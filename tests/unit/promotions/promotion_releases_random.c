@@ -674,11 +674,11 @@ static void run_worlds(bool is_forward_only)
 {
     memset(&seen, 0, sizeof seen);
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
-        struct world *world = open_world(seed, SHOP_LEVEL_OWN);
+        struct world *world = open_world(seed, LEVEL_11);
 
         world->is_forward_only = is_forward_only;
         if (is_forward_only) {
-            shop_go_forward_only(&world->fixture);
+            shop_set_forward_only(&world->fixture, true);
         }
         assert_int_equal(keep_history(&world->fixture, 0, MONTH_MS, MONTH_MS), OK);
         assert_int_equal(put_rule_of(&world->fixture, "test", "test/**", "*", "test",

@@ -197,6 +197,7 @@ static void test_open__one_that_cannot_commit_is_not_reused(void **state)
 {
     struct catalog_fixture *fixture = *state;
 
+    shop_set_forward_only(fixture, false);
     assert_answer(ask(fixture, "A", (struct ask){.has_stable = true}), "A", "n");
     (void)fixture_image(fixture, WEB, "old", "0.9.0");
     release(fixture, "B", (struct ask){.tag = "0.9.0", .has_stable = true});
@@ -291,12 +292,12 @@ static void test_achieved__a_release_with_a_successor_needs_forward_only(void **
 {
     struct catalog_fixture *fixture = *state;
 
-    put_regions(fixture, "", CHANNEL APPROVALS);
+    put_regions(fixture, "\"forwardOnly\":false,", CHANNEL APPROVALS);
     release(fixture, "A", (struct ask){.has_stable = true});
     (void)fixture_image(fixture, WEB, "next", "1.0.1");
     release(fixture, "B", (struct ask){.tag = "1.0.1"});
     assert_answer(ask(fixture, "C", (struct ask){.has_stable = true}), "C", "n");
-    put_regions(fixture, "\"forwardOnly\":true,", CHANNEL APPROVALS);
+    put_regions(fixture, "", CHANNEL APPROVALS);
     assert_answer(ask(fixture, "D", (struct ask){.has_stable = true}), "A", "a");
     release(fixture, "E", (struct ask){.tag = "1.0.1", .has_stable = true});
     assert_answer(ask(fixture, "F", (struct ask){}), "F", "n");

@@ -8,7 +8,7 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
-#include "promotion/releases/rollback.h"
+#include "promotion/releases/restored_tags.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"

@@ -2,8 +2,9 @@
  * steps are explained in release_story.h. */
 
 #include "promotion/policy/pipeline.h"
-#include "promotion/releases/rollback.h"
-#include "promotion/releases/rollback_choice.h"
+#include "promotion/releases/migrations/rollback.h"
+#include "promotion/releases/rollback_preview.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/release_story.h"
 
 #include <string.h>
@@ -96,7 +97,7 @@ static void say_preview(const struct story *story, struct story_view *view,
     }
 }
 
-/* The revision and the preview, or else the outcome or the error. */
+/* The revision and, below LEVEL_12, the preview; or else the outcome or the error. */
 static struct story_answer choose(struct story *story, const struct ask *ask)
 {
     static const char *const outcomes[] = {[ROLLBACK_FIRST] = "first",
@@ -118,7 +119,9 @@ static struct story_answer choose(struct story *story, const struct ask *ask)
         story_say(&answer, "%s", outcomes[choice.outcome]);
     } else {
         story_say(&answer, "%u:", (unsigned)choice.revision);
-        say_preview(story, &asking.view, &choice, &answer);
+        if (catalog_level(&asking.view.txn) < LEVEL_12) {
+            say_preview(story, &asking.view, &choice, &answer);
+        }
     }
     story_view_close(&asking.view);
     return answer;
@@ -128,16 +131,26 @@ struct choice_row {
     const char *steps;
     struct ask ask;
     const char *answer, *settings;
+    const char *now; /* The outcome or revision from LEVEL_12 on, if that is another. */
 };
 
 static void check_choices(const struct choice_row *rows, size_t n)
 {
     unsigned n_wrong = 0;
 
-    for (size_t i = 0; i < n; i++) {
-        struct story *story = story_tell(rows[i].settings, rows[i].steps);
+    for (size_t i = 0; i < 2 * n; i++) {
+        const struct choice_row *row = &rows[i / 2];
+        bool is_old = i % 2 == 1;
+        struct story *story = story_open(is_old ? LEVEL_11 : SHOP_LEVEL_OWN,
+                                         row->settings != NULL ? row->settings : "", "");
+        char wanted[STORY_TEXT_MAX];
 
-        n_wrong += story_compare(rows[i].steps, choose(story, &rows[i].ask), rows[i].answer);
+        snprintf(wanted, is_old ? sizeof wanted : strcspn(row->answer, ":") + sizeof ":", "%s",
+                 row->answer);
+        story_play(story, is_old ? "" : "=lenient");
+        story_play(story, row->steps);
+        n_wrong += story_compare(row->steps, choose(story, &row->ask),
+                                 !is_old && row->now != NULL ? row->now : wanted);
         story_end(story);
     }
     assert_int_equal(n_wrong, 0);
@@ -151,7 +164,7 @@ static void test_choice__without_a_name_undoes_the_last_change(void **)
         {"1.0.0, 1.1.0, 1.2.0", {.revision = 1}, "1: -1.1.0 -1.2.0 +1.0.0"},
         {"1.0.0, 1.1.0, <1", {}, "2: -1.0.0 +1.1.0"},
         {"1.0.0, 1.1.0, 1.1.0+stable", {}, "2: +1.1.0"},
-        {"1.0.0, 1.1.0, #1.0.0", {}, "1: -1.1.0 (nothing is left)"},
+        {"1.0.0, 1.1.0, #1.0.0", {}, "1: -1.1.0 (nothing is left)", .now = "first"},
         {"1.0.0, 1.1.0, api:a, api:b, #1.0.0, #1.1.0, #api:a, =forget", {}, "cut"},
         /* Other services count only for the whole stage, and only if the user sees them. */
         {"1.0.0, 1.1.0, api:2.0.0", {}, "1: -1.1.0 +1.0.0"},
@@ -176,21 +189,21 @@ static void test_choice__with_a_name_undoes_only_that_release(void **)
     static const struct choice_row rows[] = {
         {"1.0.0", {"1.0.0"}, "first"},
         {"1.0.0, 1.1.0", {"1.1.0"}, "1: +1.0.0 -1.1.0"},
-        {"1.0.0, 1.1.0", {"1.0.0"}, "replaced"},
+        {"1.0.0, 1.1.0", {"1.0.0"}, "replaced", .now = "0:"},
         {"1.0.0, 1.1.0", {"1.2.0"}, "absent"},
-        {"1.0.0, 1.1.0, ~1.0.0", {"1.0.0"}, "absent"},
+        {"1.0.0, 1.1.0, ~1.0.0", {"1.0.0"}, "absent", .now = "0:"},
         {"1.0.0, 1.1.0, <1", {"1.1.0"}, "withdrawn"},
         {"1.0.0, 1.1.0, <<1, #1.1.0, =forget", {"1.1.0"}, "withdrawn"},
-        {"1.0.0, 1.1.0, #1.0.0", {"1.1.0"}, "1: -1.1.0 (nothing is left)"},
+        {"1.0.0, 1.1.0, #1.0.0", {"1.1.0"}, "1: -1.1.0 (nothing is left)", .now = "first"},
         {"1.0.0-alpine, 1.0.0, 1.1.0, 1.1.0-alpine", {"1.1.0"}, "2: +1.0.0 -1.1.0"},
         {"1.0.0, 1.1.0, 1.1.0/1.1", {"1.1.0"}, "1: +1.0.0 -1.1.0"},
-        {"1.0.0-alpine, 1.0.0, 1.1.0, 1.2.0, -1.1.0", {"1.2.0"}, "2: +1.0.0 -1.2.0"},
+        {"1.0.0-alpine, 1.0.0, 1.1.0, 1.2.0, -1.1.0", {"1.2.0"}, "2: +1.0.0 -1.2.0", .now = "3:"},
         /* A tag returns to the release from which it was taken. */
         {"1.0.0-alpine+stable, 1.0.0, 1.1.0+stable", {"1.1.0"}, "2: +1.0.0-alpine +1.0.0 -1.1.0"},
-        {"1.0.0, 1.1.0, 0.9.0+stable, 1.1.0/stable", {"1.1.0"}, "3: +0.9.0 -1.1.0"},
+        {"1.0.0, 1.1.0, 0.9.0+stable, 1.1.0/stable", {"1.1.0"}, "3: +0.9.0 -1.1.0", .now = "1:"},
         /* A new name of a current image is a release of its own. */
         {"0.9.0, 1.0.0, 1.0.0/1.1.0", {"1.1.0"}, "2: +1.0.0"},
-        {"0.9.0, 1.0.0, 1.0.0/1.1.0", {"1.0.0"}, "replaced"},
+        {"0.9.0, 1.0.0, 1.0.0/1.1.0", {"1.0.0"}, "replaced", .now = "1:"},
         {"0.9.0, 1.0.0, 1.0.0/1.1.0, <2", {"1.1.0"}, "withdrawn"},
         {"0.9.0, 1.0.0, 1.0.0/1.1.0, <2", {"1.0.0"}, "1: +0.9.0 -1.0.0"},
         {"0aaaaaa, 1bbbbbb, 1bbbbbb/2cccccc", {"2cccccc"}, "2: +1bbbbbb"},
@@ -303,26 +316,26 @@ static void test_wish__awaits_a_promotion_that_brings_its_release(void **)
 static void test_wish__led_only_to_a_rollback_with_the_same_terms(void **)
 {
     static const struct match_row rows[] = {
-        {"the same wish", TWO "<1", {}, true},
+        {"the same wish", TWO "<~1", {}, true},
         {"a promotion", TWO "1.2.0", {.repository = ""}, false},
-        {"another pipeline", TWO "<1", {.is_of_other_pipeline = true}, false},
-        {"another stage", TWO "<1", {.stage = "prod"}, false},
-        {"another service", TWO "<1", {.repository = "test/shop/api"}, false},
+        {"another pipeline", TWO "<~1", {.is_of_other_pipeline = true}, false},
+        {"another stage", TWO "<~1", {.stage = "prod"}, false},
+        {"another service", TWO "<~1", {.repository = "test/shop/api"}, false},
         {"the same revision", TWO "<1", {.revision = 1}, true},
         {"another revision", TWO "<1", {.revision = 2}, false},
         {"a revision that the user chose", TWO "=forward, <1", {}, false},
-        {"the whole stage twice", TWO "<*1", {.repository = ""}, true},
-        {"the whole stage, then a service", TWO "<*1", {}, false},
-        {"a service, then the whole stage", TWO "<1", {.repository = ""}, false},
-        {"the withdrawn release", TWO "<1", {"1.1.0"}, true},
-        {"the restored release", TWO "<1", {"1.0.0"}, false},
-        {"a new name of the same image", "1.0.0, 1.0.0/1.1.0, <1", {"1.1.0"}, true},
+        {"the whole stage twice", TWO "<~*1", {.repository = ""}, true},
+        {"the whole stage, then a service", TWO "<~*1", {}, false},
+        {"a service, then the whole stage", TWO "<~1", {.repository = ""}, false},
+        {"the withdrawn release", TWO "<~1", {"1.1.0"}, true},
+        {"the restored release", TWO "<~1", {"1.0.0"}, false},
+        {"a new name of the same image", "1.0.0, 1.0.0/1.1.0, <~1", {"1.1.0"}, true},
         {"a withdrawal of the named release", "2.0.0, 1.9.1, -1.9.1", {"1.9.1"}, true},
         {"a withdrawal, and no name", "2.0.0, 1.9.1, -1.9.1", {}, false},
-        {"both delete tags", TWO "<<1", {.deletes_tags = true}, true},
-        {"only the rollback deleted tags", TWO "<<1", {}, false},
-        {"only the wish deletes tags", TWO "<1", {.deletes_tags = true}, false},
-        {"there was no tag to delete", "a/stable, b/stable, <1", {.deletes_tags = true}, true},
+        {"both delete tags", TWO "<~<1", {.deletes_tags = true}, true},
+        {"only the rollback deleted tags", TWO "<~<1", {}, false},
+        {"only the wish deletes tags", TWO "<~1", {.deletes_tags = true}, false},
+        {"there was no tag to delete", "a/stable, b/stable, <~1", {.deletes_tags = true}, true},
     };
 
     check_matches(rows, COUNT(rows), rollback_wish_led_to);
@@ -340,13 +353,13 @@ static const struct forward_row {
 } forward_rows[] = {
     {"a withdrawn release returns", "1.0.0, 1.1.0, <1, =forward", "<~2", true},
     {"its user chose the revision", "1.0.0, 1.1.0, <1, =forward", "<2", false},
-    {"the pipeline allows it", "1.0.0, 1.1.0, <1", "<~2", false},
+    {"the pipeline allows it", "=lenient, 1.0.0, 1.1.0, <1", "<~2", false},
     {"it returns in the first service", "zoo:2.0.0, 1.0.0, 1.1.0, <2, zoo:2.1.0, =forward", "<*~3",
      true},
     {"it returns in the last service", "api:2.0.0, 1.0.0, 1.1.0, <2, api:2.1.0, =forward", "<*~3",
      true},
     {"it returns in no service", "api:2.0.0, 1.0.0, 1.1.0, <2, api:2.1.0, =forward", "<*~4", false},
-    {"the second tag returns", LOST_STABLE "=forward", "<-3", true},
+    {"the second tag returns", "level 11: " LOST_STABLE "=forward", "<-3", true},
     {"only a promotion has moved the tag", LOST_STABLE "=forward", "<-5", false},
     {"an undone name returns", "1.0.0, 1.0.0/1.1.0, <1, =forward", "<~2", true},
     {"a restored release is restored again", TWO "<1, 1.2.0, =forward", "<~1", false},

@@ -1,7 +1,8 @@
 /* After any sequence of promotions, rollbacks, undone rollbacks and withdrawals, the leading
  * release can be rolled back by its name, and so can the one that this restores. A model that knows
  * only the line of releases says where each rollback must arrive. A failure prints its steps, which
- * release_story.h explains. */
+ * release_story.h explains. These are the rules of a cluster that is being upgraded;
+ * promotion_channels_random.c has those of the ledger. */
 
 #include "tests/lib/release_story.h"
 
@@ -152,7 +153,7 @@ static void take_random_step(struct run *run)
 static void test_rollback__always_leaves_a_release_that_can_be_rolled_back(void **)
 {
     for (unsigned seed = 0; seed < SEEDS; seed++) {
-        const char *start = seed % 2 == 0 ? "" : "=forward, ";
+        const char *start = seed % 2 == 0 ? "level 11: " : "level 11: =forward, ";
         struct run run = {.story = story_tell(NULL, start),
                           .random = seed,
                           .has_channel = seed / 2 % 2 == 0,

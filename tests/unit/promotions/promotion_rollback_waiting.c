@@ -2,6 +2,7 @@
  * sync may claim. The steps are explained in release_story.h. */
 
 #include "store/catalog/content/leases.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/release_story.h"
 
@@ -42,7 +43,8 @@ static void say_stage(struct story *story, struct story_answer *answer)
  * another, and "closed" or "blocked" if it does not commit. */
 struct waiting_row {
     const char *before, *rollback, *meanwhile, *answer;
-    const char *text; /* A part of the reason why it does not commit. */
+    const char *text; /* A part of the reason why it does not commit, below LEVEL_12. */
+    const char *now; /* The answer from LEVEL_12 on, if that is another. Empty: it cannot happen. */
 };
 
 #define REVIEW ",\"gates\":[{\"id\":\"ok\",\"type\":\"approvals\",\"rules\":[{\"min\":1}]}]"
@@ -86,14 +88,16 @@ static bool has_lease(struct story *story, const struct promotion *promotion)
     return is_found;
 }
 
-static unsigned check_waiting(const struct waiting_row *row, bool is_forward_only)
+static unsigned check_at(unsigned level, const struct waiting_row *row, bool is_forward_only)
 {
-    struct story *story = story_tell(NULL, row->before);
+    bool has_level = bytes_starts_with(text_of(row->before), BYTES_LITERAL("level "));
+    struct story *story = has_level ? story_tell(NULL, row->before) : story_open(level, "", "");
     struct story_answer answer = {""};
     struct promotion first, last;
     struct release_result open, end;
     char name[STORY_TEXT_MAX];
 
+    story_play(story, has_level ? "" : row->before);
     shop_user(&story->fixture, "ann", "test/**", ACTION_APPROVE);
     story->settings = REVIEW;
     story->is_forward_only = is_forward_only;
@@ -111,7 +115,7 @@ static unsigned check_waiting(const struct waiting_row *row, bool is_forward_onl
     } else {
         story_say(&answer, last.state == PROMOTION_OPEN ? "blocked" : "closed");
     }
-    if (row->text != NULL && strstr(end.last.text, row->text) == NULL) {
+    if (row->text != NULL && level < LEVEL_12 && strstr(end.last.text, row->text) == NULL) {
         story_say(&answer, "(%s)", end.last.text);
     }
     say_stage(story, &answer);
@@ -123,94 +127,128 @@ static unsigned check_waiting(const struct waiting_row *row, bool is_forward_onl
     promotion_destroy(&first);
     promotion_destroy(&last);
     story_end(story);
-    return story_compare(name, answer, row->answer);
+    return story_compare(name, answer,
+                         level >= LEVEL_12 && row->now != NULL ? row->now : row->answer);
 }
+
+static unsigned check_waiting(const struct waiting_row *row, bool is_forward_only)
+{
+    bool happens_now = row->now == NULL || row->now[0] != '\0';
+
+    return check_at(LEVEL_11, row, is_forward_only) +
+           (happens_now && !is_forward_only ? check_at(LEVEL_12, row, false) : 0);
+}
+
+static const struct waiting_row waiting_rows[] = {
+    /* Backports and other services. */
+    {TWO, "<1", "1.4.1", "same | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0",
+     .now = "new | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0"},
+    {PLAIN, "<1", "1.4.1", "same | *1.4.1 -1.5.0", .now = "new | 1.4.0 *1.4.1 -1.5.0"},
+    {TWO, "<<1", "1.4.1", "same | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0",
+     .now = "new | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0"},
+    {TWO, "<-1", "1.4.1", "same | *1.4.1 @1.4.0 -1.5.0 stable=1.4.0",
+     .now = "new | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0"},
+    {TWO, "<*1", "api:3.0.0", "same | *1.4.0 -1.5.0 stable=1.4.0 | *3.0.0"},
+    {"2.0.0, 1.9.1", "-1.9.1", "2.0.1", "same | *2.0.1 -1.9.1"},
+    /* Fixes. */
+    {TWO, "<1", "1.5.1+stable", "closed | *1.5.1 stable=1.5.1",
+     "1.5.1 has replaced 1.5.0 in test/shop/web", .now = "new | @1.4.0 *1.5.1 -1.5.0 stable=1.5.1"},
+    {TWO, "<<1", "1.5.1+stable", "closed | *1.5.1 stable=1.5.1", "1.5.1 has replaced 1.5.0",
+     .now = "new | @1.4.0 *1.5.1 -1.5.0 stable=1.5.1"},
+    {TWO, "<-1", "1.5.1+stable", "closed | *1.5.1 stable=1.5.1", "1.5.1 has replaced 1.5.0",
+     .now = "new | *1.5.1 -1.5.0 stable=1.5.1"},
+    {PLAIN, "<1", "1.5.1, 1.4.1", "closed | *1.5.1 @1.4.1", "1.5.1 has replaced 1.5.0",
+     .now = "same | @1.4.0 *1.5.1 1.4.1 -1.5.0"},
+    {"0aaaaaa, 1bbbbbb", "<1", "2cccccc", "closed | *2cccccc", "2cccccc has replaced 1bbbbbb",
+     .now = "same | @0aaaaaa *2cccccc -1bbbbbb"},
+    {TWO, "<1", "1.5.1", "same | 1.4.0 *1.5.1 -1.5.0 stable=1.4.0",
+     .now = "same | @1.4.0 *1.5.1 -1.5.0 stable=1.4.0"},
+    {"1.4.0+stable+edge, 1.5.0+stable+edge", "<1", "1.5.1+edge",
+     "new | 1.4.0 *1.5.1 -1.5.0 stable=1.4.0", .now = "new | @1.4.0 *1.5.1 -1.5.0 stable=1.4.0"},
+    {"1.4.0&1.4.0-alpine, 1.5.0&1.5.0-alpine", "<1", "1.5.1",
+     "new | @1.4.0-alpine *1.5.1 -1.5.0 -1.5.0-alpine",
+     .now = "same | 1.4.0-alpine @1.4.0 *1.5.1 -1.5.0 -1.5.0-alpine"},
+    {"1.4.0&1.4.0-alpine, 1.5.0&1.5.0-alpine", "<1", "1.5.1-alpine",
+     "new | @1.4.0 *1.5.1-alpine -1.5.0 -1.5.0-alpine",
+     .now = "same | 1.4.0-alpine *1.4.0 1.5.1-alpine -1.5.0 -1.5.0-alpine"},
+    {"2.0.0, 1.9.1", "-1.9.1", "1.9.2", "same | *2.0.0 @1.9.2 -1.9.1"},
+    {"2.0.0, 1.9.1+old", "-1.9.1/1.9.1+old", "1.9.2+old", "new | *2.0.0 @1.9.2 -1.9.1"},
+    /* Sets. */
+    {SETS, "<*1", "api:a3/2.1.1+stable", "new | *1.4.0 -1.5.0 stable=1.4.0 | *a3 stable=a3",
+     .now = "new | *1.4.0 -1.5.0 stable=1.4.0 | @a1 *a3 -a2 stable=a3"},
+    {SETS_ZOO, "<*1", "zoo:a3/2.1.1+stable", "new | *1.4.0 -1.5.0 stable=1.4.0 | *a3 stable=a3",
+     .now = "new | *1.4.0 -1.5.0 stable=1.4.0 | @a1 *a3 -a2 stable=a3"},
+    {SETS, "<*1", "api:a3/2.1.1+stable, 1.5.1+stable",
+     "closed | *1.5.1 stable=1.5.1 | *a3 stable=a3", "has replaced",
+     .now = "new | @1.4.0 *1.5.1 -1.5.0 stable=1.5.1 | @a1 *a3 -a2 stable=a3"},
+    {SETS, "<*1", "api:a3/2.1.1+stable&1.5.0/1.5.1+stable",
+     "closed | *1.5.0 stable=1.5.0 | *a3 stable=a3", "2.1.1 has replaced",
+     .now = "new | @1.4.0 *1.5.0 stable=1.5.0 | @a1 *a3 -a2 stable=a3"},
+    {SETS_ZOO, "<*1", "zoo:a3/2.1.1+stable&1.5.0/1.5.1+stable",
+     "closed | *1.5.0 stable=1.5.0 | *a3 stable=a3", "2.1.1 has replaced",
+     .now = "new | @1.4.0 *1.5.0 stable=1.5.0 | @a1 *a3 -a2 stable=a3"},
+    {SETS, "<*1", "1.5.0/1.5.1, api:a3/2.1.1+stable",
+     "new | *1.4.0 -1.5.0 stable=1.4.0 | *a3 stable=a3",
+     .now = "new | @1.4.0 *1.5.0 stable=1.4.0 | @a1 *a3 -a2 stable=a3"},
+    {"1.4.0, api:a1/2.0.0&1.5.0", "<*1", "1.5.1", "new | *1.5.1 | -a1",
+     .now = "same | @1.4.0 *1.5.1 -1.5.0 | -a1"},
+    {"1.4.0, api:a1/2.0.0&1.5.0", "<*1", "api:a0/1.0.0", "same | *1.4.0 -1.5.0 | *a0 -a1",
+     .now = "new | *1.4.0 -1.5.0 | *a0 -a1"},
+    {"api:a1/2.0.0&1.4.0&1.4.0-slim, api:a2/2.1.0&1.5.0&1.5.0-slim", "<*1",
+     "api:a3/2.1.1&1.5.0/1.5.1&1.5.0-slim/1.5.1-slim", "closed | *1.5.0 1.5.0-slim | *a3",
+     .now = "new | 1.4.0-slim @1.4.0 *1.5.0 1.5.0-slim | @a1 *a3 -a2"},
+    /* The bad image, or the good one, gets another tag. */
+    {TWO, "<1", "1.5.0/1.5.1+stable", "new | *1.4.0 -1.5.0 stable=1.4.0",
+     .now = "new | @1.4.0 *1.5.0 stable=1.5.0"},
+    {"1.4.0+stable, 1.5.0", "<1", "1.5.0/stable", "new | *1.4.0 -1.5.0 stable=1.4.0"},
+    {"1.3.0+stable, 1.4.0, 1.5.0", "<2", "1.5.0/stable", "new | 1.3.0 *1.4.0 -1.5.0 stable=1.3.0"},
+    {"1.4.0, 1.3.0+stable, 1.5.0", "<2", "1.5.0/stable", "new | *1.4.0 1.3.0 -1.5.0 stable=1.3.0"},
+    {PLAIN, "<1", "1.5.0/stable", "new | *1.4.0 -1.5.0 stable=1.5.0",
+     .now = "new | *1.4.0 -1.5.0 stable=1.4.0"},
+    {TWO, "<1", "1.4.0/1.6.0", "same | *1.4.0 -1.5.0 stable=1.4.0"},
+    {PLAIN, "<1", "1.4.0/1.4.1", "new | *1.4.0 -1.5.0", .now = "same | *1.4.0 -1.5.0"},
+    {"api:a1/2.0.0&1.4.0+stable, api:a2/2.1.0&1.5.0", "<*1", "1.5.0/stable",
+     "new | *1.4.0 -1.5.0 stable=1.4.0 | *a1 -a2"},
+    {"zoo:a1/2.0.0+stable&1.4.0+stable, zoo:a2/2.1.0&1.5.0", "<*1", "zoo:a2/stable&1.5.0/stable",
+     "new | *1.4.0 -1.5.0 stable=1.4.0 | *a1 -a2 stable=a1"},
+    /* The rollback of a retag. */
+    {"1.0.0, 1.0.0/1.1.0", "<1", "0.9.1", "same | *1.0.0 0.9.1"},
+    {"1.0.0, 1.0.0/1.1.0", "<1", "1.2.0", "closed | *1.2.0", "1.2.0 has replaced",
+     .now = "same | @1.0.0 *1.2.0"},
+    {"1.0.0, 1.0.0/1.1.0", "<<1", "1.0.0/1.2.0", "closed | *1.0.0", "changed or undone",
+     .now = "same | *1.0.0"},
+    {"api:a1/2.0.0&1.4.0, api:a1/2.1.0&1.5.0", "<*1", "1.4.1", "same | *1.4.1 -1.5.0 | *a1",
+     .now = "new | 1.4.0 *1.4.1 -1.5.0 | *a1"},
+    /* Other rollbacks and withdrawals. */
+    {"2.0.0, " TWO, "<2", "-1.5.0", "new | *2.0.0 @1.4.0 -1.5.0 stable=1.4.0"},
+    {TWO, "<<1", "<@1.5.0", "new | *1.4.0 -1.5.0 stable=1.4.0"},
+    {PLAIN, "<1", "<@1.5.0", "closed | *1.4.0 -1.5.0", .now = "same | *1.4.0 -1.5.0"},
+    {PLAIN ", 1.6.0", "<2", "<1", "closed | *1.4.0 -1.5.0 -1.6.0",
+     .now = "blocked | *1.4.0 -1.5.0 -1.6.0"},
+    {TWO, "<1", "<@1.5.0", "closed | *1.4.0 -1.5.0 stable=1.4.0", "has withdrawn 1.5.0",
+     .now = "new | *1.4.0 -1.5.0 stable=1.4.0"},
+    {"2.0.0, 1.9.1", "-1.9.1", "-1.9.1", "closed | *2.0.0 -1.9.1", "has withdrawn 1.9.1"},
+    {TWO ", 1.6.0+stable", "<1", "<2", "new | *1.4.0 -1.5.0 -1.6.0 stable=1.4.0"},
+    {TWO ", 1.6.0+stable", "<2", "<1", "closed | *1.4.0 -1.5.0 -1.6.0 stable=1.4.0",
+     "has withdrawn 1.6.0", .now = "blocked | *1.4.0 -1.5.0 -1.6.0 stable=1.4.0"},
+    {TWO, "<1", "-1.4.0", "blocked | *1.5.0 -1.4.0 stable=1.5.0",
+     "has withdrawn since the request"},
+    {PLAIN, "<1", "-1.4.0", "blocked | *1.5.0 -1.4.0", "has withdrawn since the request"},
+    {SETS, "<*1", "-1.4.0", "blocked | *1.5.0 -1.4.0 stable=1.5.0 | *a2 stable=a2",
+     "has withdrawn since the request"},
+    {"api:1.4.0&1.4.0, api:1.5.0&1.5.0", "<*1", "api:1.5.1", "new | *1.4.0 -1.5.0 | *1.5.1",
+     .now = "same | *1.4.0 -1.5.0 | @1.4.0 *1.5.1 -1.5.0"},
+    {"2.0.0, 1.9.1", "-1.9.1", "-2.0.0", "blocked | *1.9.1 -2.0.0", "without a current release",
+     ""},
+    {"2.0.0, 1.9.1", "<1", "-2.0.0", "blocked | *1.9.1 -2.0.0", "without a current release", ""},
+};
 
 static void test_waiting__stays_open_while_a_bad_release_is_current(void **)
 {
-    static const struct waiting_row rows[] = {
-        /* Backports and other services. */
-        {TWO, "<1", "1.4.1", "same | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0"},
-        {PLAIN, "<1", "1.4.1", "same | *1.4.1 -1.5.0"},
-        {TWO, "<<1", "1.4.1", "same | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0"},
-        {TWO, "<-1", "1.4.1", "same | *1.4.1 @1.4.0 -1.5.0 stable=1.4.0"},
-        {TWO, "<*1", "api:3.0.0", "same | *1.4.0 -1.5.0 stable=1.4.0 | *3.0.0"},
-        {"2.0.0, 1.9.1", "-1.9.1", "2.0.1", "same | *2.0.1 -1.9.1"},
-        /* Fixes. */
-        {TWO, "<1", "1.5.1+stable", "closed | *1.5.1 stable=1.5.1",
-         "1.5.1 has replaced 1.5.0 in test/shop/web"},
-        {TWO, "<<1", "1.5.1+stable", "closed | *1.5.1 stable=1.5.1", "1.5.1 has replaced 1.5.0"},
-        {TWO, "<-1", "1.5.1+stable", "closed | *1.5.1 stable=1.5.1", "1.5.1 has replaced 1.5.0"},
-        {PLAIN, "<1", "1.5.1, 1.4.1", "closed | *1.5.1 @1.4.1", "1.5.1 has replaced 1.5.0"},
-        {"0aaaaaa, 1bbbbbb", "<1", "2cccccc", "closed | *2cccccc", "2cccccc has replaced 1bbbbbb"},
-        {TWO, "<1", "1.5.1", "same | 1.4.0 *1.5.1 -1.5.0 stable=1.4.0"},
-        {"1.4.0+stable+edge, 1.5.0+stable+edge", "<1", "1.5.1+edge",
-         "new | 1.4.0 *1.5.1 -1.5.0 stable=1.4.0"},
-        {"1.4.0&1.4.0-alpine, 1.5.0&1.5.0-alpine", "<1", "1.5.1",
-         "new | @1.4.0-alpine *1.5.1 -1.5.0 -1.5.0-alpine"},
-        {"1.4.0&1.4.0-alpine, 1.5.0&1.5.0-alpine", "<1", "1.5.1-alpine",
-         "new | @1.4.0 *1.5.1-alpine -1.5.0 -1.5.0-alpine"},
-        {"2.0.0, 1.9.1", "-1.9.1", "1.9.2", "same | *2.0.0 @1.9.2 -1.9.1"},
-        {"2.0.0, 1.9.1+old", "-1.9.1/1.9.1+old", "1.9.2+old", "new | *2.0.0 @1.9.2 -1.9.1"},
-        /* Sets. */
-        {SETS, "<*1", "api:a3/2.1.1+stable", "new | *1.4.0 -1.5.0 stable=1.4.0 | *a3 stable=a3"},
-        {SETS_ZOO, "<*1", "zoo:a3/2.1.1+stable",
-         "new | *1.4.0 -1.5.0 stable=1.4.0 | *a3 stable=a3"},
-        {SETS, "<*1", "api:a3/2.1.1+stable, 1.5.1+stable",
-         "closed | *1.5.1 stable=1.5.1 | *a3 stable=a3", "has replaced"},
-        {SETS, "<*1", "api:a3/2.1.1+stable&1.5.0/1.5.1+stable",
-         "closed | *1.5.0 stable=1.5.0 | *a3 stable=a3", "2.1.1 has replaced"},
-        {SETS_ZOO, "<*1", "zoo:a3/2.1.1+stable&1.5.0/1.5.1+stable",
-         "closed | *1.5.0 stable=1.5.0 | *a3 stable=a3", "2.1.1 has replaced"},
-        {SETS, "<*1", "1.5.0/1.5.1, api:a3/2.1.1+stable",
-         "new | *1.4.0 -1.5.0 stable=1.4.0 | *a3 stable=a3"},
-        {"1.4.0, api:a1/2.0.0&1.5.0", "<*1", "1.5.1", "new | *1.5.1 | -a1"},
-        {"1.4.0, api:a1/2.0.0&1.5.0", "<*1", "api:a0/1.0.0", "same | *1.4.0 -1.5.0 | *a0 -a1"},
-        {"api:a1/2.0.0&1.4.0&1.4.0-slim, api:a2/2.1.0&1.5.0&1.5.0-slim", "<*1",
-         "api:a3/2.1.1&1.5.0/1.5.1&1.5.0-slim/1.5.1-slim", "closed | *1.5.0 1.5.0-slim | *a3"},
-        /* The bad image, or the good one, gets another tag. */
-        {TWO, "<1", "1.5.0/1.5.1+stable", "new | *1.4.0 -1.5.0 stable=1.4.0"},
-        {"1.4.0+stable, 1.5.0", "<1", "1.5.0/stable", "new | *1.4.0 -1.5.0 stable=1.4.0"},
-        {"1.3.0+stable, 1.4.0, 1.5.0", "<2", "1.5.0/stable",
-         "new | 1.3.0 *1.4.0 -1.5.0 stable=1.3.0"},
-        {"1.4.0, 1.3.0+stable, 1.5.0", "<2", "1.5.0/stable",
-         "new | *1.4.0 1.3.0 -1.5.0 stable=1.3.0"},
-        {PLAIN, "<1", "1.5.0/stable", "new | *1.4.0 -1.5.0 stable=1.5.0"},
-        {TWO, "<1", "1.4.0/1.6.0", "same | *1.4.0 -1.5.0 stable=1.4.0"},
-        {PLAIN, "<1", "1.4.0/1.4.1", "new | *1.4.0 -1.5.0"},
-        {"api:a1/2.0.0&1.4.0+stable, api:a2/2.1.0&1.5.0", "<*1", "1.5.0/stable",
-         "new | *1.4.0 -1.5.0 stable=1.4.0 | *a1 -a2"},
-        {"zoo:a1/2.0.0+stable&1.4.0+stable, zoo:a2/2.1.0&1.5.0", "<*1",
-         "zoo:a2/stable&1.5.0/stable", "new | *1.4.0 -1.5.0 stable=1.4.0 | *a1 -a2 stable=a1"},
-        /* The rollback of a retag. */
-        {"1.0.0, 1.0.0/1.1.0", "<1", "0.9.1", "same | *1.0.0 0.9.1"},
-        {"1.0.0, 1.0.0/1.1.0", "<1", "1.2.0", "closed | *1.2.0", "1.2.0 has replaced"},
-        {"1.0.0, 1.0.0/1.1.0", "<<1", "1.0.0/1.2.0", "closed | *1.0.0", "changed or undone"},
-        {"api:a1/2.0.0&1.4.0, api:a1/2.1.0&1.5.0", "<*1", "1.4.1", "same | *1.4.1 -1.5.0 | *a1"},
-        /* Other rollbacks and withdrawals. */
-        {"2.0.0, " TWO, "<2", "-1.5.0", "new | *2.0.0 @1.4.0 -1.5.0 stable=1.4.0"},
-        {TWO, "<<1", "<@1.5.0", "new | *1.4.0 -1.5.0 stable=1.4.0"},
-        {PLAIN, "<1", "<@1.5.0", "closed | *1.4.0 -1.5.0"},
-        {PLAIN ", 1.6.0", "<2", "<1", "closed | *1.4.0 -1.5.0 -1.6.0"},
-        {TWO, "<1", "<@1.5.0", "closed | *1.4.0 -1.5.0 stable=1.4.0", "has withdrawn 1.5.0"},
-        {"2.0.0, 1.9.1", "-1.9.1", "-1.9.1", "closed | *2.0.0 -1.9.1", "has withdrawn 1.9.1"},
-        {TWO ", 1.6.0+stable", "<1", "<2", "new | *1.4.0 -1.5.0 -1.6.0 stable=1.4.0"},
-        {TWO ", 1.6.0+stable", "<2", "<1", "closed | *1.4.0 -1.5.0 -1.6.0 stable=1.4.0",
-         "has withdrawn 1.6.0"},
-        {TWO, "<1", "-1.4.0", "blocked | *1.5.0 -1.4.0 stable=1.5.0",
-         "has withdrawn since the request"},
-        {PLAIN, "<1", "-1.4.0", "blocked | *1.5.0 -1.4.0", "has withdrawn since the request"},
-        {SETS, "<*1", "-1.4.0", "blocked | *1.5.0 -1.4.0 stable=1.5.0 | *a2 stable=a2",
-         "has withdrawn since the request"},
-        {"api:1.4.0&1.4.0, api:1.5.0&1.5.0", "<*1", "api:1.5.1", "new | *1.4.0 -1.5.0 | *1.5.1"},
-        {"2.0.0, 1.9.1", "-1.9.1", "-2.0.0", "blocked | *1.9.1 -2.0.0",
-         "without a current release"},
-        {"2.0.0, 1.9.1", "<1", "-2.0.0", "blocked | *1.9.1 -2.0.0", "without a current release"},
-    };
     unsigned n_wrong = 0;
 
-    for (size_t i = 0; i < COUNT(rows); i++) {
-        n_wrong += check_waiting(&rows[i], false) + check_waiting(&rows[i], true);
+    for (size_t i = 0; i < COUNT(waiting_rows); i++) {
+        n_wrong += check_waiting(&waiting_rows[i], false) + check_waiting(&waiting_rows[i], true);
     }
     assert_int_equal(n_wrong, 0);
 }
@@ -218,14 +256,15 @@ static void test_waiting__stays_open_while_a_bad_release_is_current(void **)
 static void test_waiting__follows_pushes_and_upgrades(void **)
 {
     static const struct waiting_row rows[] = {
-        {"=open, " TWO, "<1", "^1.4.1", "same | *1.4.1 @1.4.0 -1.5.0 stable=1.4.0"},
+        {"=open, " TWO, "<1", "^1.4.1", "same | *1.4.1 @1.4.0 -1.5.0 stable=1.4.0",
+         .now = "new | *1.4.1 @1.4.0 -1.5.0 stable=1.4.0"},
         {"=open, " TWO, "<1", "^1.5.1+stable", "closed | *1.5.1 stable=1.5.1",
-         "1.5.1 has replaced 1.5.0"},
+         "1.5.1 has replaced 1.5.0", .now = "new | *1.5.1 -1.5.0 stable=1.5.1"},
         {"level 10: " TWO, "<1", "1.4.1", "closed | *1.5.0 @1.4.1 stable=1.5.0",
-         "after this was planned"},
+         "after this was planned", ""},
         {"level 10: " TWO, "<1", "1.4.1, =level11", "same | 1.4.0 *1.4.1 -1.5.0 stable=1.4.0"},
         {TWO ", <1", "<2", "=forward, 1.3.1", "blocked | *1.4.0 @1.3.1 -1.5.0 stable=1.4.0",
-         "forward_only"},
+         "forward_only", .now = "new | *1.5.0 1.3.1 stable=1.5.0"},
     };
     unsigned n_wrong = 0;
 
@@ -257,7 +296,7 @@ static void test_request__with_an_outdated_preview_is_superseded(void **)
         assert_string_equal(release_commit(&story->fixture, open).last.code, "RELEASE_CHANGED");
         closed = shop_load(&story->fixture, open.name);
         assert_int_equal(closed.state, PROMOTION_SUPERSEDED);
-        assert_int_equal(closed.n_items, 2);
+        assert_int_equal(closed.n_items, 4); /* The plan has added those that get "stable". */
         assert_false(has_lease(story, &closed));
         promotion_destroy(&closed);
         story_end(story);
@@ -319,6 +358,7 @@ static void test_claim__only_restores(void **)
         uint64_t revision;
         bool is_accepted;
         enum promotion_kind kind;
+        bool is_conflict; /* Other refusals are ERROR_INVALID. */
     } rows[] = {
         {CANARY, "1.4.0", "stable", 0, true, KIND_ROLLBACK},
         {CANARY, "1.4.0", "stable", 1, true, KIND_ROLLBACK},
@@ -327,7 +367,7 @@ static void test_claim__only_restores(void **)
         {CANARY, "1.4.0", "9.9.9+stable", 0, false, KIND_ROLLBACK},
         {CANARY, "1.4.0", "stable+zulu", 0, false, KIND_ROLLBACK},
         {CANARY, "1.6.0", "stable", 0, false, KIND_ROLLBACK},
-        {CANARY, "1.6.0", "", 1, false, KIND_ROLLBACK},
+        {CANARY, "1.6.0", "", 1, false, KIND_ROLLBACK, true},
         {CANARY, "1.4.0", "", 0, false, KIND_ROLLBACK},
         {"!1.4.0+stable, =import, 1.5.0+stable", "1.4.0", "stable", 1, true, KIND_ROLLBACK},
         {"1.4.0, ^1.4.0/stable, 1.5.0+stable", "1.4.0", "stable", 0, true, KIND_ROLLBACK},
@@ -350,7 +390,9 @@ static void test_claim__only_restores(void **)
 
         release_split_tags(row->tags, &item);
         result = release_commit(&story->fixture, release_send(&story->fixture, "test", &request));
-        if (row->is_accepted ? !result.is_committed : result.last.error != ERROR_INVALID) {
+        if (row->is_accepted
+                ? !result.is_committed
+                : result.last.error != (row->is_conflict ? ERROR_CONFLICT : ERROR_INVALID)) {
             fail_msg("row %td: error %d, \"%s\"", row - rows, result.last.error, result.last.text);
         }
         story_end(story);

@@ -5,6 +5,7 @@
 #include "promotion/evaluation/link.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/record/attachment.h"
+#include "promotion/wording/sentence.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/read_only.h"
@@ -338,8 +339,8 @@ static void test_rollback__holds_back_a_request_for_any_tag_that_it_undid(void *
     assert_true(release_commit(fixture, release_request_rollback(fixture, "test", 3, ROLL_BACK))
                     .is_committed);
     request = release_commit(fixture, request);
-    assert_string_equal(request.last.code, "RELEASE_CHANGED");
-    assert_non_null(strstr(request.last.text, "test/shop/web:1.1.0"));
+    assert_string_equal(request.last.code, "STAGE_MISSING");
+    assert_non_null(strstr(request.last.text, "was withdrawn in stage test"));
 }
 
 /* --- the check "history" ---------------------------------------------------------------------- */
@@ -349,6 +350,7 @@ static void assert_warning(struct catalog_fixture *fixture, const char *kind)
     json_t *details = audited_details(fixture, kind);
     const char *code, *text;
 
+    sentence_restore_details(details);
     assert_int_equal(
         json_unpack(details, "{s:{s:s, s:s}}", "warning", "code", &code, "text", &text), 0);
     assert_string_equal(code, "WAS_REPLACED");
@@ -361,6 +363,7 @@ static void test_history__warns_about_each_image_in_the_audit_trail(void **state
 {
     struct catalog_fixture *fixture = *state;
 
+    shop_set_forward_only(fixture, false);
     release(fixture, "A", "1.0.0");
     release(fixture, "B", "1.0.1");
     release(fixture, "C", "1.0.0");
@@ -406,7 +409,7 @@ static void test_history__one_replaced_image_among_many_backports_fails_the_set(
 {
     struct catalog_fixture *fixture = *state;
 
-    shop_go_forward_only(fixture);
+    shop_set_forward_only(fixture, true);
     request_all(fixture, "A", "2.0.0", 0, "2.0.0");
     commit(fixture, "A");
     request_all(fixture, "B", "2.0.1", 0, "2.0.1");
@@ -474,7 +477,7 @@ static void test_history__rules_out_what_the_stage_took_out_or_would_refuse(void
         submit(&fixture, "W", "test", withdrawal_of(&item, 1));
         commit(&fixture, "W");
         if (rows[i].is_forward_only) {
-            shop_go_forward_only(&fixture);
+            shop_set_forward_only(&fixture, true);
         }
         if (foresee(&fixture, "3.0.0") != rows[i].newer ||
             foresee(&fixture, "1.5.0") != rows[i].backport ||

@@ -153,18 +153,19 @@ static void test_gate__a_commit_id_of_digits_blocks_no_version(void **state)
 static void test_tags__a_channel_moves_and_others_are_refused(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct digest tagged, second = digest_of_text("web-2");
+    struct digest tagged, last = digest_of_text("web-3");
 
     use(fixture, TAGGED(VERSIONS));
+    shop_set_forward_only(fixture, false);
     assert_int_equal(promote(fixture, "A", "one", "stable", false).status, OK);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
     (void)fixture_image(fixture, "dev/shop/web", "web-3", "three");
-    assert_int_equal(promote(fixture, "C", "three", "stable", false).status, OK);
-    assert_int_equal(promote(fixture, "B", "two", "stable", false).status, OK);
+    assert_int_equal(promote(fixture, "C", "two", "stable", false).status, OK);
+    assert_int_equal(promote(fixture, "B", "three", "stable", false).status, OK);
     assert_int_equal(shop_commit(fixture, "B").status, OK);
     assert_string_equal(shop_commit(fixture, "C").code, "TAG_MOVED");
     assert_int_equal(shop_tag(fixture, "prod/shop/web", "stable", &tagged), OK);
-    assert_true(digest_equal(&tagged, &second));
+    assert_true(digest_equal(&tagged, &last));
     assert_int_equal(promote(fixture, "D", "one", "latest", false).error, ERROR_INVALID);
     assert_int_equal(promote(fixture, "E", "one", "1.0", false).error, ERROR_INVALID);
 }

@@ -298,7 +298,7 @@ static void test_vote__every_pipeline_that_is_concerned(void **state)
     struct catalog_fixture *fixture = *state;
     struct digest revision;
 
-    put_pipeline(fixture, "bank", "\"changes\":{\"users\":[\"dave\"]},");
+    put_pipeline(fixture, "bank", "\"changes\":{\"users\":[\"dave\"],\"min\":1},");
     revision = waiting(fixture, put_rule_of(fixture, "r", "**", "*", "prod", &newest));
     (void)waiting(fixture, decide(fixture, "alice", "shop", &revision, true));
     (void)waiting(fixture, decide(fixture, "bob", "shop", &revision, true));

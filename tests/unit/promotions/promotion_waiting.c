@@ -24,7 +24,7 @@
  *   try N           commit it
  *   drop STAGE IMAGE   withdraw the image
  *   close SERVICE   make its repository in prod read-only
- *   forward         add forward_only to the pipeline
+ *   forward         set forward_only, which these pipelines turn off at first
  *   days N          let time pass
  *   run             commit whatever is due, oldest first, as the leader does
  *
@@ -48,20 +48,21 @@ struct world {
     struct automatic_watch *watch;
     char ids[WORLD_MAX][PROMOTION_ID_SIZE + 1];
     size_t n;
+    unsigned level;
 };
 
 static void world_open(struct world *world, unsigned level, const char *test, const char *prod)
 {
     char document[1024];
 
-    *world = (struct world){.n = 0};
+    *world = (struct world){.level = level};
     shop_open_at(&world->fixture, level);
     snprintf(document, sizeof document,
-             "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
+             "{%s\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
              "{\"name\":\"test\",\"repos\":\"test/shop/*\",\"write\":\"promotion-only\","
              "\"from\":\"dev\"%s},{\"name\":\"prod\",\"repos\":\"prod/shop/*\","
              "\"write\":\"promotion-only\",\"from\":\"test\",%s}]}",
-             test, prod);
+             level == SHOP_LEVEL_OWN ? "\"forwardOnly\":false," : "", test, prod);
     assert_int_equal(shop_pipeline(&world->fixture, "shop", document), OK);
     world->watch = automatic_watch_open(world->fixture.catalog);
 }
@@ -178,7 +179,7 @@ static void approve(struct world *world, const char *id)
     assert_int_equal(shop_decide(&world->fixture, "alice", id, true).status, OK);
 }
 
-static bool is_due(struct world *world, const char *id)
+static bool is_due(struct world *world, const char *id, bool commits)
 {
     struct promotion promotion = shop_load(&world->fixture, id);
     static struct evaluation evaluation;
@@ -188,13 +189,14 @@ static bool is_due(struct world *world, const char *id)
     evaluate_stored(&txn, &promotion, world->fixture.time_ms, &evaluation);
     catalog_read_end(&txn);
     promotion_destroy(&promotion);
-    return evaluation_is_due(&evaluation);
+    return evaluation_is_due(&evaluation) && (commits || evaluation.result != EVALUATION_READY);
 }
 
-static void run(struct world *world)
+/* Without `commits`, it only stores new plans and ends promotions, as the leader does at once. */
+static void run(struct world *world, bool commits)
 {
     for (size_t i = 0; i < world->n; i++) {
-        if (is_due(world, world->ids[i])) {
+        if (is_due(world, world->ids[i], commits)) {
             (void)shop_commit(&world->fixture, world->ids[i]);
             i = SIZE_MAX; /* Begin again. */
         }
@@ -264,11 +266,11 @@ static void step(struct world *world, char *text)
     if (strcmp(verb, "days") == 0) {
         world->fixture.time_ms += number * 24 * HOUR_MS;
     } else if (strcmp(verb, "forward") == 0) {
-        shop_go_forward_only(&world->fixture);
+        shop_set_forward_only(&world->fixture, true);
     } else if (strcmp(verb, "close") == 0) {
         make_read_only(world, text);
     } else if (strcmp(verb, "run") == 0) {
-        run(world);
+        run(world, true);
     } else if (strcmp(verb, "try") == 0) {
         (void)shop_commit(&world->fixture, world->ids[number]);
     } else if (strcmp(verb, "ok") == 0) {
@@ -278,6 +280,10 @@ static void step(struct world *world, char *text)
         commit(world, world->ids[number]);
     } else {
         step_with_images(world, verb, text);
+    }
+    /* Below LEVEL_12, a commit does that itself. */
+    if (world->level == SHOP_LEVEL_OWN && (strcmp(verb, "go") == 0 || strcmp(verb, "ship") == 0)) {
+        run(world, false);
     }
 }
 
@@ -368,16 +374,23 @@ static void check_answer(struct world *world, const char *story, const char *ans
 struct story {
     const char *prod, *steps, *answer;
     size_t n_withdrawn; /* Omissions in the audit trail. */
+    const char *before; /* The answer below LEVEL_12, if that is another. */
 };
 
+/* SHOP_LEVEL_OWN includes LEVEL_11, at which a cluster runs during its upgrade. */
 static void check_stories(unsigned level, const struct story *stories, size_t n)
 {
+    if (level == SHOP_LEVEL_OWN) {
+        check_stories(LEVEL_11, stories, n);
+    }
     for (size_t i = 0; i < n; i++) {
         struct world world;
 
         world_open(&world, level, "", stories[i].prod);
         tell(&world, stories[i].steps);
-        check_answer(&world, stories[i].steps, stories[i].answer);
+        check_answer(&world, stories[i].steps,
+                     level != SHOP_LEVEL_OWN && stories[i].before != NULL ? stories[i].before
+                                                                          : stories[i].answer);
         assert_int_equal(count_left_out(&world, "WITHDRAWN"), stories[i].n_withdrawn);
         world_close(&world);
     }
@@ -392,7 +405,8 @@ static void test_waiting__a_later_tag_joins_or_follows_up(void **)
         /* The new plan needs an approval of its own. */
         {AUTO, "test web:1.2.4, ok 0, test web:1.2.4/latest, run", "web:1.2.4+latest"},
         {AUTO, "test api:1.0.0 web:1.0.0, test web:1.0.0/latest", "api:1.0.0 web:1.0.0+latest"},
-        {VERSION, "test web:1.2.4, go 0, test web:1.2.4/latest", "committed, web:1.2.4+latest"},
+        {VERSION, "test web:1.2.4, go 0, test web:1.2.4/latest", "committed, web:latest",
+         .before = "committed, web:1.2.4+latest"},
         {VERSION, "test web:1.2.4, go 0, test web:1.2.4/latest, go 1", "committed, committed"},
         {VERSION, "test web:1.2.4, go 0, test web:1.2.4/1.3.0", "committed, web:1.3.0"},
         {NUMBERS, "test web:1.2.3+1.2, go 0, test web:1.2.4+1.2, go 1", "committed, committed"},
@@ -404,7 +418,7 @@ static void test_waiting__a_later_tag_joins_or_follows_up(void **)
         {VERSION, "test web:1.2.4, eve web:1.2.4/latest", "web:1.2.4, web:latest"},
         {VERSION, "test web:1.2.4, eve web:1.2.4/latest, go 0, go 1", "committed, committed"},
         {AUTO, "test web:1.2.4, go 0, test web:1.2.4/1.2, eve web:1.2.4/latest",
-         "committed, web:1.2+1.2.4, web:1.2.4+latest"},
+         "committed, web:1.2, web:latest", .before = "committed, web:1.2+1.2.4, web:1.2.4+latest"},
         {AUTO, "test web:1.0.0+latest, test web:1.0.1, test web:1.0.1/latest",
          "SUPERSEDED, web:1.0.1+latest"},
         {MANUAL, "test web:1.2.4, remote web:1.2.4, remote web:1.2.4/latest", "web:1.2.4+latest"},
@@ -430,12 +444,12 @@ static void test_waiting__a_request_joins_only_a_promotion_that_can_take_all_of_
         {MANUAL,
          "test api:1.0.0 web:1.0.0, remote api:1.0.0 web:1.0.0+latest, "
          "ship web:0.9.1+latest, remote api:1.0.0/a, run",
-         "TAG_MOVED, committed, api:a"},
+         "api:1.0.0+a web:1.0.0+latest, committed", .before = "TAG_MOVED, committed, api:a"},
         /* Each image of a follow-up repeats its own version. */
         {VERSION, "test api:1.0.0 web:2.0.0, go 0, test api:1.0.0/a web:2.0.0/b",
-         "committed, api:1.0.0+a web:2.0.0+b"},
+         "committed, api:a web:b", .before = "committed, api:1.0.0+a web:2.0.0+b"},
         {VERSION, "test api:1.0.0 web:2.0.0, eve api:1.0.0/a web:2.0.0/b, go 0",
-         "committed, api:1.0.0+a web:2.0.0+b"},
+         "committed, api:a web:b", .before = "committed, api:1.0.0+a web:2.0.0+b"},
     };
 
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
@@ -488,20 +502,22 @@ static void test_waiting__a_commit_removes_only_what_it_replaces(void **)
         {AUTO, "test web:9fc0a1b, test web:0a1b2c3, go 1", "SUPERSEDED, committed"},
         /* A request does not close a set of which it replaces only a part. */
         {AUTO, "test api:1.0.0 web:2.0.0+latest, test web:1.0.1+latest, go 1",
-         "api:1.0.0, committed"},
+         "api:1.0.0 web:2.0.0+latest, committed", .before = "api:1.0.0, committed"},
         {AUTO, "test api:1.0.0 web:1.0.0+latest, test web:1.0.1+latest, go 0, go 1",
          "committed, committed"},
         {"\"supersede\":\"fail\"," AUTO, "test api:1.0.0 web:1.0.0+latest, test web:1.0.1+latest",
          "api:1.0.0 web:1.0.0+latest, web:1.0.1+latest"},
         {AUTO, "test api:1.0.0 web:1.0.0+latest, ship web:0.9.1+latest, run",
-         "api:1.0.0, committed"},
+         "api:1.0.0 web:1.0.0+latest, committed", .before = "api:1.0.0, committed"},
         /* A person's commit also takes the tag from a later build. */
         {AUTO, "ask web:0.9.1+latest, test api:1.0.0 web:1.0.0+latest, go 0",
-         "committed, SUPERSEDED, api:1.0.0"},
-        {AUTO, "test api:1.0.0 web:1.0.0, again web:1.0.0, go 1", "api:1.0.0, committed"},
+         "committed, SUPERSEDED, api:1.0.0 web:1.0.0+latest",
+         .before = "committed, SUPERSEDED, api:1.0.0"},
+        {AUTO, "test api:1.0.0 web:1.0.0, again web:1.0.0, go 1", "api:1.0.0 web:1.0.0, committed",
+         .before = "api:1.0.0, committed"},
         /* Every image of the commit counts, for every promotion that waits. */
         {AUTO, "test db:1.0.0 web:2.0.0+latest, test api:1.0.0 web:1.0.1+latest, go 1",
-         "db:1.0.0, committed"},
+         "db:1.0.0 web:2.0.0+latest, committed", .before = "db:1.0.0, committed"},
         {AUTO, "test web:1.0.0, test api:1.0.0 web:1.0.1, go 1", "SUPERSEDED, committed"},
         {AUTO, "test web:1.0.0, test web:1.0.1, test web:1.0.2, go 2",
          "SUPERSEDED, SUPERSEDED, committed"},
@@ -514,7 +530,7 @@ static void test_waiting__the_audit_trail_has_each_tag_that_is_left_out(void **)
 {
     struct world world;
 
-    world_open(&world, SHOP_LEVEL_OWN, "", AUTO);
+    world_open(&world, LEVEL_11, "", AUTO);
     tell(&world, "test api:1.0.0 db:1.0.0 web:1.0.0+a, again db:1.0.0, go 1");
     assert_int_equal(count_left_out(&world, "SUPERSEDED"), 0);
     tell(&world, "test web:1.0.1, go 2");
@@ -541,12 +557,13 @@ static void test_waiting__ready_ones_commit_in_order(void **)
         {MANUAL,
          "ask web:1.1.2+stable, ask web:1.1.0-alpine+stable, ask web:1.1.1+stable, ok 0, ok 1, "
          "ok 2, run",
-         "TAG_MOVED, TAG_MOVED, committed"},
+         "committed, TAG_MOVED, TAG_MOVED", .before = "TAG_MOVED, TAG_MOVED, committed"},
         /* The first is no member of that cycle, and waits for it. */
         {MANUAL,
          "ask web:1.0.0+stable, ask web:1.1.2+stable, ask web:1.1.0-alpine+stable, "
          "ask web:1.1.1+stable, ok 0, ok 1, ok 2, ok 3, run",
-         "TAG_MOVED, TAG_MOVED, TAG_MOVED, committed"},
+         "TAG_MOVED, committed, TAG_MOVED, TAG_MOVED",
+         .before = "TAG_MOVED, TAG_MOVED, TAG_MOVED, committed"},
         /* Not even a higher version passes a rollback. */
         {MANUAL,
          "ship web:1.0.0+stable, ship web:1.0.1+stable, back web:1.0.0/stable, "
@@ -589,12 +606,12 @@ static void test_waiting__only_a_promotion_that_can_commit_holds_up_another(void
 {
     static const struct story stories[] = {
         {MANUAL, "ask web:1.0.0+stable, ask api:1.0.1 web:1.0.1+stable, close api, ok 1, go 0",
-         "committed, api:1.0.1 web:1.0.1+stable"},
+         "committed, TAG_MOVED", .before = "committed, api:1.0.1 web:1.0.1+stable"},
         {MANUAL, "ask api:1.0.0+stable, ask api:1.0.1+stable web:1.0.1, close web, ok 1, go 0",
-         "committed, api:1.0.1+stable web:1.0.1"},
+         "committed, TAG_MOVED", .before = "committed, api:1.0.1+stable web:1.0.1"},
         /* After a change of the pipeline, the first to get its new plan does not win for that. */
         {TIMED, "ask web:1.0.0+stable, ask web:1.0.1+stable, days 2, forward, try 0, try 0, run",
-         LATER_WINS},
+         "OLDER_RELEASE, committed", .before = LATER_WINS},
         {TIMED, "ask web:1.0.0+stable, days 2, ask web:1.0.1+stable, forward, try 0, try 0",
          "committed, web:1.0.1+stable"},
     };
@@ -651,11 +668,12 @@ static void test_waiting__forward_only_keeps_what_comes_next(void **)
         /* The new plan needs an approval of its own. */
         {MANUAL, THREE "forward, run, ok 0, run", "committed, web:1.1.2+stable, web:1.1.1+stable"},
         {MANUAL, THREE "forward, run, go 0, go 2, go 1", "committed, committed, committed"},
-        {MANUAL, THREE "forward, run, go 1, run", "TAG_MOVED, committed, TAG_MOVED"},
+        {MANUAL, THREE "forward, run, go 1, run", "OLDER_RELEASE, committed, OLDER_RELEASE",
+         .before = "TAG_MOVED, committed, TAG_MOVED"},
         {MANUAL, "forward, ask web:9fc0a1b+stable, ask web:0a1b2c3+stable, go 0, go 1",
          "committed, committed"},
         {MANUAL, "forward, ask web:9fc0a1b+stable, ask web:0a1b2c3+stable, go 1, run",
-         "TAG_MOVED, committed"},
+         "OLDER_RELEASE, committed", .before = "TAG_MOVED, committed"},
         /* A set keeps all its images or none. */
         {MANUAL, "forward, ask api:1.0.0+a web:1.0.0, again api:1.0.0 web:1.0.0, go 0, run",
          "committed, TAG_MOVED"},
@@ -663,7 +681,7 @@ static void test_waiting__forward_only_keeps_what_comes_next(void **)
          "forward, ask api:1.0.0 web:1.0.0+stable, ask api:1.0.0 web:1.0.1+stable, go 0, go 1",
          "committed, committed"},
         {MANUAL, "forward, ask api:1.0.0 web:1.0.0+stable, ship web:1.0.1+stable, run",
-         "TAG_MOVED, committed"},
+         "OLDER_RELEASE, committed", .before = "TAG_MOVED, committed"},
         {AUTO,
          "forward, test web:1.0.0, go 0, test web:1.0.2+latest, again web:1.0.0+latest, go 2, run",
          "committed, web:1.0.2+latest, committed"},
@@ -841,7 +859,7 @@ static void approve_and_run(struct world *world, size_t index)
 {
     if (shop_state(&world->fixture, world->ids[index]) == PROMOTION_OPEN) {
         approve(world, world->ids[index]);
-        run(world);
+        run(world, true);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "promotion/lifecycle/watch.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/scan_excerpts.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/changes.h"
@@ -288,6 +289,30 @@ static void test_watch__wakes_up_for_each_image_and_platform_of_a_set(void **sta
     promotion_watch_close(watch);
 }
 
+static void test_watch__wakes_up_for_excerpts_only_while_one_is_awaited(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+    struct digest image = runnable_image(fixture, "dev/shop/web", "web", "1.0");
+    struct buffer command = fixture_command();
+    struct command_id id;
+
+    scanner_cover(fixture, "**");
+    assert_int_equal(
+        evidence_guard(fixture, SCANNER_KEYS, GATE("vulnerabilities", ",\"max\":{\"high\":0}")),
+        OK);
+    assert_int_equal(shop_create(fixture, "A", "prod", "dev/shop/web", "1.0").status, OK);
+    scanner_find(fixture, &image, HIGH("\"CVE-1 a\""));
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_THRESHOLD"); /* This records the excerpt. */
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    id = fixture_id(fixture);
+    command_excerpt_record(&command, &id, text_of("caisson"), &image, &image, text_of("other"));
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_int_equal(turn(fixture, watch).evaluations, 0);
+    promotion_watch_close(watch);
+}
+
 static void test_watch__has_room_for_all_platforms_of_the_last_image(void **state)
 {
     enum { PLATFORMS = 64 };
@@ -514,6 +539,7 @@ int main(void)
         SHOP_TEST(test_watch__leaves_a_decision_to_who_made_it_for_a_moment),
         SHOP_TEST(test_watch__finds_what_changed_in_its_repositories),
         SHOP_TEST(test_watch__wakes_up_for_each_image_and_platform_of_a_set),
+        SHOP_TEST(test_watch__wakes_up_for_excerpts_only_while_one_is_awaited),
         SHOP_TEST(test_watch__has_room_for_all_platforms_of_the_last_image),
         SHOP_TEST(test_watch__wakes_up_for_copies_only_while_it_waits_for_them),
         SHOP_TEST(test_watch__reports_the_time_at_each_gate_that_does_not_pass),

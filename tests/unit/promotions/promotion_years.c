@@ -87,7 +87,7 @@ struct model {
     size_t pinned, running;
     size_t in_test, in_prod, before_in_prod; /* The last is NONE after a rollback. */
     unsigned robot_key, revoked_key;         /* Numbers of keys; 0: none. */
-    uint64_t versions, deleted_versions, former_members;
+    uint64_t versions, deleted_versions, withdrawals, former_members;
 };
 
 struct world {
@@ -253,6 +253,7 @@ static void roll_back(struct world *world, bool deletes_tags)
     model->in_prod = model->before_in_prod;
     model->before_in_prod = NONE;
     model->deleted_versions += deletes_tags;
+    model->withdrawals++;
     world->seen.rollbacks++;
 }
 
@@ -703,12 +704,15 @@ static void count_records(struct world *world, uint64_t counts[TABLE_N])
 /* The number of records that a table may have gained in all the years. */
 static uint64_t allowance(const struct world *world, enum table table, uint64_t before)
 {
-    const uint64_t allowances[TABLE_N] = {[TABLE_COMMANDS] = CATALOG_RESULTS_KEPT - before,
-                                          [TABLE_COMMAND_ORDER] = CATALOG_RESULTS_KEPT - before,
-                                          [TABLE_EVENTS] = EVENTS_KEPT - before,
-                                          [TABLE_TAG_INTERVALS] = world->model.versions,
-                                          [TABLE_DELETED_VERSIONS] = world->model.deleted_versions,
-                                          [TABLE_RETIRED_MEMBERS] = world->model.former_members};
+    const uint64_t allowances[TABLE_N] = {
+        [TABLE_COMMANDS] = CATALOG_RESULTS_KEPT - before,
+        [TABLE_COMMAND_ORDER] = CATALOG_RESULTS_KEPT - before,
+        [TABLE_EVENTS] = EVENTS_KEPT - before,
+        [TABLE_TAG_INTERVALS] = world->model.versions,
+        [TABLE_DELETED_VERSIONS] = world->model.deleted_versions,
+        /* A withdrawn release, in the indexes of names and images too. */
+        [TABLE_RELEASES] = 3 * world->model.withdrawals,
+        [TABLE_RETIRED_MEMBERS] = world->model.former_members};
 
     return allowances[table];
 }
@@ -814,6 +818,7 @@ static void test_years__nothing_in_use_goes_and_nothing_piles_up(void **)
     live_calmly(world);
     count_records(world, counts);
     world->model.versions = world->model.deleted_versions = world->model.former_members = 0;
+    world->model.withdrawals = 0;
     for (unsigned year = 2; year <= 5; year++) {
         live_a_year(world);
     }

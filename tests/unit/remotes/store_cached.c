@@ -1,4 +1,5 @@
-/* remote.manifest, remote.tag and remote.drop: what a remote has from its upstream. */
+/* remote.manifest, remote.tag, remote.listed and remote.drop: what a remote has from its upstream.
+ */
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -13,6 +14,8 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/content/unlisted_tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
@@ -245,6 +248,66 @@ static void test_cached_tag__stands_still_while_frozen(void **)
     fixture_end(&fixture);
 }
 
+static enum error tell_listed(struct catalog_fixture *fixture, const char *tag, bool is_listed)
+{
+    const struct listed_tag tags[] = {{text_of("not-cached"), false}, {text_of(tag), is_listed}};
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_remote_listed(&command, &id, text_of("node/1"), text_of(WEB), tags, 2);
+    return fixture_apply(fixture, &command);
+}
+
+/* No other tag may have a record. */
+static void assert_unlisted(struct catalog_fixture *fixture, const char *tag, bool is_unlisted)
+{
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(tag_is_unlisted(&txn, text_of(WEB), text_of(tag)), is_unlisted);
+    assert_int_equal(repository_has_unlisted_tags(&txn, text_of(WEB)), is_unlisted);
+    assert_false(repository_has_unlisted_tags(&txn, text_of("hub/library/we")));
+    assert_int_equal(table_count(&txn, TABLE_UNLISTED_TAGS), is_unlisted);
+    catalog_read_end(&txn);
+}
+
+static void test_unlisted__follows_the_upstream_unless_frozen(void **)
+{
+    struct catalog_fixture fixture;
+
+    remote_fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_12);
+    (void)cache_one(&fixture, WEB, "one", "1");
+    assert_int_equal(tell_listed(&fixture, "1", false), OK);
+    assert_int_equal(tell_tag(&fixture, "1", "one", 0), OK); /* A pull confirms the tag. */
+    assert_unlisted(&fixture, "1", true);
+    assert_int_equal(tell_listed(&fixture, "no tag", true), ERROR_INVALID);
+    assert_int_equal(freeze(&fixture, true), OK);
+    assert_int_equal(tell_listed(&fixture, "1", true), ERROR_CONFLICT);
+    assert_unlisted(&fixture, "1", true);
+    assert_int_equal(freeze(&fixture, false), OK);
+    assert_int_equal(tell_listed(&fixture, "1", true), OK);
+    assert_unlisted(&fixture, "1", false);
+    fixture_end(&fixture);
+}
+
+static void test_unlisted__ends_when_the_tag_moves_or_goes(void **)
+{
+    struct catalog_fixture fixture;
+
+    remote_fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_12);
+    (void)cache_one(&fixture, WEB, "one", "1");
+    assert_int_equal(tell_listed(&fixture, "1", false), OK);
+    (void)cache_one(&fixture, WEB, "two", "1");
+    assert_unlisted(&fixture, "1", false);
+    assert_int_equal(tell_listed(&fixture, "1", false), OK);
+    assert_unlisted(&fixture, "1", true);
+    assert_int_equal(drop(&fixture, "two", false), OK);
+    assert_unlisted(&fixture, "1", false);
+    fixture_end(&fixture);
+}
+
 static void test_blocked__goes_everywhere_and_stays_out(void **)
 {
     const struct cached_parts bad = {.manifest = "bad", .tag = "1"};
@@ -333,6 +396,8 @@ int main(void)
         cmocka_unit_test(test_cached_tag__moves_to_what_is_here),
         cmocka_unit_test(test_cached_tag__stays_while_its_upstream_lacks_it),
         cmocka_unit_test(test_cached_tag__stands_still_while_frozen),
+        cmocka_unit_test(test_unlisted__follows_the_upstream_unless_frozen),
+        cmocka_unit_test(test_unlisted__ends_when_the_tag_moves_or_goes),
         cmocka_unit_test(test_blocked__goes_everywhere_and_stays_out),
         cmocka_unit_test(test_cached__is_not_lost_without_a_copy),
     };

@@ -204,11 +204,10 @@ static void test_server__a_client_that_leaves_a_file_behind(void **)
 {
     unsigned before = atomic_load(&check_releases);
     int fd = http_client_open(&server);
-    char first;
 
     http_client_send(fd, BYTES_LITERAL("GET /checked HTTP/1.1\r\n" H "\r\n"));
-    assert_int_equal(recv(fd, &first, 1, 0), 1); /* It is being answered. */
-    close(fd);                                   /* With bytes unread: a reset. */
+    http_client_skip(fd, 1); /* It is being answered. */
+    close(fd);               /* With bytes unread: a reset. */
     wait_for_releases(before + 1);
 }
 

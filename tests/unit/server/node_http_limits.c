@@ -234,7 +234,7 @@ static void test_server__who_takes_an_answer_slowly_gets_all_of_it(void **)
     const struct http_listener_options limits = {.idle_ms = 2000};
     static struct http_server patient;
     int fds[2], size = 65536;
-    uint8_t piece[4096];
+    constexpr size_t piece = 4096;
 
     memset(&patient, 0, sizeof patient);
     http_server_start(&patient, routes, &limits, true);
@@ -246,13 +246,13 @@ static void test_server__who_takes_an_answer_slowly_gets_all_of_it(void **)
     for (int k = 0; k < 7; k++) {
         sleep(1);
         for (int i = 0; i < 2; i++) {
-            assert_int_equal(recv(fds[i], piece, sizeof piece, MSG_WAITALL), sizeof piece);
+            http_client_skip(fds[i], piece);
         }
     }
     for (int i = 0; i < 2; i++) {
         buffer_clear(&answer);
         assert_true(http_client_read(fds[i], &answer, NULL));
-        assert_true(answer.size + 7 * sizeof piece > LARGE);
+        assert_true(answer.size + 7 * piece > LARGE);
         close(fds[i]);
     }
     http_server_stop(&patient);

@@ -145,8 +145,9 @@ static void test_protection__what_a_stage_can_be_rolled_back_to(void **state)
     put_rule(fixture, "all", "**", "*", keep);
     assert_int_equal(retention_run(fixture), 0); /* It does not name the stage. */
     assert_int_equal(put_rule_of(fixture, "stage", "prod/**", "*", "prod", &keep), OK);
-    assert_int_equal(retention_run(fixture), 2);
-    assert_false(has_tag(fixture, "prod/shop/web", "1.1"));
+    assert_int_equal(retention_run(fixture), 1);
+    assert_false(has_tag(fixture, "prod/shop/web", "1.0"));
+    assert_true(has_tag(fixture, "prod/shop/web", "1.1"));
     assert_true(has_tag(fixture, "prod/shop/web", "1.2"));
     assert_true(has_tag(fixture, "prod/shop/web", "1.3"));
 }
