@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/random.h"
 #include "cli/drill/history.h"
 
 #include <stdlib.h>
@@ -16,6 +17,7 @@ struct event {
     uint64_t time_us;
     const struct drill_operation *operation;
     size_t number; /* The operation's. */
+    uint64_t key;  /* A call's random number, for state_hash(). */
     bool is_return;
     struct event *pair; /* The return of a call, and the reverse; NULL: it never returns. */
     struct event *before, *after;
@@ -29,8 +31,8 @@ struct step {
 struct search {
     struct event *events, head;
     struct step *steps; /* The order so far. */
-    size_t n_steps, n_open, n_words;
-    uint64_t *placed; /* A bit for each placed operation. */
+    size_t n_steps, n_open;
+    uint64_t placed; /* The keys of the placed calls, combined with XOR. */
     uint64_t value;
     /* Hashes of the states entered so far; open addressing, 0: free. */
     uint64_t *seen;
@@ -73,11 +75,15 @@ static void link_events(struct search *search, const struct drill_operation *ope
     size_t n_events = 0;
 
     for (size_t i = 0; i < n; i++) {
-        search->events[n_events++] =
-            (struct event){.time_us = operations[i].from_us, .operation = &operations[i], i};
+        search->events[n_events++] = (struct event){.time_us = operations[i].from_us,
+                                                    .operation = &operations[i],
+                                                    .number = i,
+                                                    .key = random_u64()};
         if (operations[i].to_us != UINT64_MAX) {
-            search->events[n_events++] =
-                (struct event){operations[i].to_us, &operations[i], i, true, NULL, NULL, NULL};
+            search->events[n_events++] = (struct event){.time_us = operations[i].to_us,
+                                                        .operation = &operations[i],
+                                                        .number = i,
+                                                        .is_return = true};
             search->n_open++;
         }
     }
@@ -100,22 +106,13 @@ static void link_events(struct search *search, const struct drill_operation *ope
 
 /* --- states ----------------------------------------------------------------------------------- */
 
-static uint64_t mix(uint64_t hash, uint64_t word)
-{
-    hash = (hash ^ word) * 0x9e3779b97f4a7c15u;
-    return hash ^ (hash >> 29);
-}
-
-/* A state is identified by 64 bits. A collision among a few million is less likely than a broken
- * disk, and at worst cuts off a branch of the search, which can cause a false alarm but never hide
- * an error. */
+/* A state is identified by 64 bits (Zobrist hashing). A collision cuts off a branch of the search,
+ * which can cause a false alarm, but never hides an error. The keys are random, so that two states
+ * collide with a probability of 2^-64 however similar they are. */
 static uint64_t state_hash(const struct search *search)
 {
-    uint64_t hash = mix(0x51ed2701, search->value);
+    uint64_t hash = search->placed ^ search->value;
 
-    for (size_t i = 0; i < search->n_words; i++) {
-        hash = mix(hash, search->placed[i] + i);
-    }
     return hash == 0 ? 1 : hash;
 }
 
@@ -183,11 +180,6 @@ static bool fits(const struct search *search, const struct drill_operation *oper
     IMPOSSIBLE("only operations on one tag are searched");
 }
 
-static void toggle_placed(struct search *search, size_t number)
-{
-    search->placed[number / 64] ^= (uint64_t)1 << (number % 64);
-}
-
 /* Put the call into the order if the value allows it and the state is new. */
 static bool place(struct search *search, struct event *call)
 {
@@ -196,10 +188,10 @@ static bool place(struct search *search, struct event *call)
     if (!fits(search, call->operation)) {
         return false;
     }
-    toggle_placed(search, call->number);
+    search->placed ^= call->key;
     search->value = call->operation->value;
     if (!enter(search)) {
-        toggle_placed(search, call->number);
+        search->placed ^= call->key;
         search->value = before;
         return false;
     }
@@ -222,7 +214,7 @@ static struct event *take_back(struct search *search)
         search->n_open++;
     }
     link_again(call);
-    toggle_placed(search, call->number);
+    search->placed ^= call->key;
     search->value = step->value;
     return call;
 }
@@ -251,8 +243,6 @@ enum drill_order drill_search(const struct drill_operation *operations, size_t n
     struct search search = {.value = DRILL_VALUE_ABSENT, .states_max = states_max};
     enum drill_order order;
 
-    search.n_words = n / 64 + 1;
-    search.placed = memory_zero_array(search.n_words, sizeof *search.placed);
     search.events = memory_zero_array(2 * n + 1, sizeof *search.events);
     search.steps = memory_zero_array(n + 1, sizeof *search.steps);
     link_events(&search, operations, n);
@@ -260,6 +250,5 @@ enum drill_order drill_search(const struct drill_operation *operations, size_t n
     free(search.seen);
     free(search.steps);
     free(search.events);
-    free(search.placed);
     return order;
 }

@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+constexpr size_t HELD_MAX = 200; /* Reads before a held push, and during it. */
+
 struct line {
     enum drill_kind kind;
     uint64_t from, to;
@@ -199,6 +201,32 @@ static void test_drill_check__long_histories_are_judged(void **)
     assert_int_equal(caught, SEEDS_OF(20u));
 }
 
+/* A paused node holds a push, which takes effect only after another push and many reads. */
+static enum drill_order search_with_held_push(size_t n_before)
+{
+    struct drill_operation operations[2 * HELD_MAX + 3];
+    size_t held = n_before, n = n_before + HELD_MAX + 3;
+
+    for (size_t i = 0; i < n; i++) {
+        operations[i] =
+            (struct drill_operation){.kind = i == held || i == held + 1 ? DRILL_PUSH : DRILL_READ,
+                                     .from_us = 10 * i,
+                                     .to_us = i == held ? 10 * n : 10 * i + 5,
+                                     .value = i < held                  ? DRILL_VALUE_ABSENT
+                                              : i == held || i == n - 1 ? 1
+                                                                        : 2};
+    }
+    return drill_search(operations, n, DRILL_SEARCH_MAX);
+}
+
+/* The search passes through many states that differ in few operations, and must tell all apart. */
+static void test_drill_search__a_held_push_is_explained_wherever_it_stands(void **)
+{
+    for (size_t n_before = 0; n_before <= HELD_MAX; n_before++) {
+        assert_int_equal(search_with_held_push(n_before), DRILL_ORDER_FOUND);
+    }
+}
+
 static void test_drill_search__too_many_states_are_not_a_pass(void **)
 {
     struct drill_operation operations[21];
@@ -224,6 +252,7 @@ int main(void)
         cmocka_unit_test(test_drill_check__a_value_that_nobody_wrote_is_seen),
         cmocka_unit_test(test_drill_check__a_list_must_have_what_was_acknowledged),
         cmocka_unit_test(test_drill_check__long_histories_are_judged),
+        cmocka_unit_test(test_drill_search__a_held_push_is_explained_wherever_it_stands),
         cmocka_unit_test(test_drill_search__too_many_states_are_not_a_pass),
     };
 
