@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/hex.h"
+#include "base/nearest.h"
 
 #include <ctype.h>
 #include <stddef.h>
@@ -63,6 +64,11 @@ static struct type type_of(const char *name)
 enum package_namespace package_url_namespace(const char *type)
 {
     return type_of(type).namespace;
+}
+
+bool package_url_is_of_system(const char *type)
+{
+    return name_is_listed(type, (const char *const[]){"alpm", "apk", "deb", "rpm", NULL});
 }
 
 static void to_lower(char *text, size_t n)

@@ -31,6 +31,8 @@ enum package_namespace { NAMESPACE_OPTIONAL, NAMESPACE_REQUIRED, NAMESPACE_PROHI
 
 /* Do the names of this type, in lower case, have a namespace? It is optional for unknown types. */
 enum package_namespace package_url_namespace(const char *type);
+/* Is it the type of the packages of a Linux distribution, whose namespace is that distribution? */
+bool package_url_is_of_system(const char *type);
 
 /* Copy the decoded value of a qualifier, such as "arch"; false if it is missing or too long. */
 bool package_url_qualifier(const char *text, const char *key, char out[PACKAGE_URL_MAX]);

@@ -18,10 +18,9 @@ struct scanners {
 
 bool scan_statement_is_type(struct bytes predicate_type)
 {
-    static const char *const types[] = {"https://in-toto.io/attestation/vulns/v0.1",
-                                        "https://in-toto.io/attestation/vulns/v0.2",
-                                        "https://cosign.sigstore.dev/attestation/vuln/v1",
-                                        "https://scout.docker.com/vulnerabilities/v0.1"};
+    static const char *const types[] = {
+        "https://in-toto.io/attestation/vulns/v0.1", "https://in-toto.io/attestation/vulns/v0.2",
+        "https://cosign.sigstore.dev/attestation/vuln/v1", SCAN_STATEMENT_OF_SCOUT};
 
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         if (bytes_equal_string(predicate_type, types[i])) {

@@ -27,6 +27,9 @@ struct scan_statement {
     struct refusal refusal; /* Its code is NULL if all were read. */
 };
 
+/* The predicate type of Docker Scout. Gates take it from EVIDENCE_REPORTS_LEVEL on. */
+#define SCAN_STATEMENT_OF_SCOUT "https://scout.docker.com/vulnerabilities/v0.1"
+
 /* True for the predicate types of scan reports. */
 bool scan_statement_is_type(struct bytes predicate_type);
 

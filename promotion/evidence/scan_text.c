@@ -10,7 +10,8 @@
 constexpr size_t MEMORY_MAX = 300 * 1024 * 1024;
 
 /* A reader that starts to use one of these members must remove it here. The parent is the member
- * whose value is the object, or a list of such objects. */
+ * whose value is the object, or a list of such objects. A worker knows its tool, and lists what to
+ * keep (scan_trim.c). Here the tool is not known yet, so only what no tool's reader uses can go. */
 static const struct unused {
     const char *parent, *const *members;
 } unused[] = {

@@ -14,6 +14,7 @@
 #include "promotion/record/finding_records.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/promotion.h"
+#include "promotion/reports/scan_report.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
@@ -57,21 +58,13 @@ static bool has_listed_scanner(const struct evidence_case *one,
            vulnerabilities_accepts_name(settings->scanners, scanner);
 }
 
-/* A scanner's URI without its version. */
-static struct bytes tool_of(struct bytes uri)
-{
-    ptrdiff_t at = bytes_find(uri, '@');
-
-    return at >= 0 ? bytes_slice(uri, 0, (size_t)at) : uri;
-}
-
 static bool may_replace(const struct evidence_case *one, const struct finding_refusal *refusal,
                         const struct evidence_fact *fact)
 {
     json_t *details = fact_summary(one, fact);
     bool is_same_tool = refusal->report_scanner.size == 0 ||
-                        bytes_equal(tool_of(refusal->report_scanner),
-                                    tool_of(json_member_bytes(details, "scanner")));
+                        bytes_equal(scan_tool_of(refusal->report_scanner),
+                                    scan_tool_of(json_member_bytes(details, "scanner")));
 
     json_decref(details);
     return is_same_tool && may_be_signed_by(refusal, fact->signer);

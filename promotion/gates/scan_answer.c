@@ -107,10 +107,9 @@ static json_t *find_id(const json_t *list, struct scan_texts ids)
     return NULL;
 }
 
-/* A finding in one of its places: under one package URL, in one module. */
+/* A finding in one of its modules. */
 struct place {
     struct judging *judging;
-    struct scan_package package;
     const char *module;
     bool asks_vex;
     json_t *used; /* For all places, by kind and name: {"kind", "name", "more"}. */
@@ -128,7 +127,8 @@ static enum scan_verdict exempt_by(struct place *place, const char *kind, json_t
     return VERDICT_EXEMPT;
 }
 
-static enum scan_verdict ask_statements(void *data, struct scan_texts ids)
+static enum scan_verdict ask_statements(void *data, struct scan_texts ids,
+                                        const struct scan_package *package)
 {
     struct place *place = data;
     struct judging *judging = place->judging;
@@ -142,12 +142,12 @@ static enum scan_verdict ask_statements(void *data, struct scan_texts ids)
         return exempt_by(place, "ignore", name, json_pack("{s:O}", "cve", name));
     }
     if (place->asks_vex) {
-        verdict = vex_claims_ask(&judging->vex, ids, &place->package, place->module, &origin);
+        verdict = vex_claims_ask(&judging->vex, ids, package, place->module, &origin);
     }
     if (verdict == VERDICT_EXEMPT) {
         return exempt_by(place, "vex", json_object_get(origin, "document"), json_incref(origin));
     }
-    name = scan_exceptions_find(judging->accepted, ids, &place->package);
+    name = scan_exceptions_find(judging->accepted, ids, package);
     return name != NULL ? exempt_by(place, "exception", name, json_pack("{s:O}", "name", name))
                         : verdict;
 }
@@ -157,15 +157,11 @@ static bool is_exempt_everywhere(const struct scan_finding *finding, struct plac
     /* Only OpenVEX tells modules apart. */
     struct scan_texts modules = place->asks_vex ? scan_texts_or_unknown(finding->package->modules)
                                                 : scan_texts_of("");
-    struct scan_texts purls = scan_texts_or_unknown(finding->package->purls);
 
-    SCAN_TEXT_FOR_EACH (purl, purls) {
-        SCAN_TEXT_FOR_EACH (module, modules) {
-            place->package.purls = scan_texts_of(purl);
-            place->module = module;
-            if (!scan_finding_is_exempt(finding, ask_statements, place)) {
-                return false;
-            }
+    SCAN_TEXT_FOR_EACH (module, modules) {
+        place->module = module;
+        if (!scan_finding_is_exempt(finding, ask_statements, place)) {
+            return false;
         }
     }
     return true;
@@ -175,7 +171,7 @@ static bool is_exempt_everywhere(const struct scan_finding *finding, struct plac
 static bool try_to_exempt(struct judging *judging, const struct scan_finding *finding,
                           bool asks_vex)
 {
-    struct place place = {judging, *finding->package, "", asks_vex, json_object()};
+    struct place place = {.judging = judging, .asks_vex = asks_vex, .used = json_object()};
     bool is_exempt = is_exempt_everywhere(finding, &place);
     const char *key;
     json_t *used;

@@ -10,6 +10,7 @@
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
 #include "promotion/evidence/report.h"
+#include "promotion/evidence/scan_statement.h"
 #include "promotion/evidence/trust.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/fact_summary.h"
@@ -26,6 +27,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/promotion.h"
+#include "promotion/reports/scan_report.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
 #include "store/catalog/replay.h"
@@ -53,17 +55,8 @@ static bool is_current(const struct evidence_case *one)
 
 static bool is_scan(const struct evidence_case *one, const struct evidence_fact *fact)
 {
-    static const char *const types[] = {"https://in-toto.io/attestation/vulns/v0.1",
-                                        "https://in-toto.io/attestation/vulns/v0.2",
-                                        "https://cosign.sigstore.dev/attestation/vuln/v1",
-                                        /* Since EVIDENCE_REPORTS_LEVEL. */
-                                        "https://scout.docker.com/vulnerabilities/v0.1"};
-    size_t n = sizeof types / sizeof types[0] - !is_current(one), i = 0;
-
-    while (i < n && !bytes_equal_string(fact->predicate_type, types[i])) {
-        i++;
-    }
-    return i < n;
+    return scan_statement_is_type(fact->predicate_type) &&
+           (!bytes_equal_string(fact->predicate_type, SCAN_STATEMENT_OF_SCOUT) || is_current(one));
 }
 
 bool vulnerabilities_accepts_name(const json_t *scanners, const char *scanner)
@@ -123,13 +116,10 @@ static bool is_recent(const struct evidence_case *one, const struct evidence_fac
     return evidence_is_recent(one, fact, vulnerabilities_scan_age(one->input->txn, settings));
 }
 
-/* The source is the scanner's URI without its version. */
 static void scanner_of(const struct evidence_case *, const struct evidence_fact *,
                        const json_t *details, struct digest *out)
 {
-    const char *scanner = json_member_string(details, "scanner");
-
-    digest_of(DIGEST_SHA256, bytes_of(scanner, scanner != NULL ? strcspn(scanner, "@") : 0), out);
+    digest_of(DIGEST_SHA256, scan_tool_of(json_member_bytes(details, "scanner")), out);
 }
 
 /* A signer's findings count until the same signer reports others. */

@@ -64,14 +64,14 @@ json_t *scan_exceptions_find(const json_t *set, struct scan_texts ids,
 
 struct matching {
     const json_t *set;
-    struct scan_package package; /* With one of its package URLs. */
     json_t *names;
 };
 
-static enum scan_verdict ask_set(void *data, struct scan_texts ids)
+static enum scan_verdict ask_set(void *data, struct scan_texts ids,
+                                 const struct scan_package *package)
 {
     struct matching *matching = data;
-    json_t *name = scan_exceptions_find(matching->set, ids, &matching->package);
+    json_t *name = scan_exceptions_find(matching->set, ids, package);
 
     if (name != NULL && !json_list_has(matching->names, json_bytes(name))) {
         json_array_append(matching->names, name);
@@ -81,19 +81,15 @@ static enum scan_verdict ask_set(void *data, struct scan_texts ids)
 
 json_t *scan_exceptions_match(const json_t *set, const struct scan_finding *finding)
 {
-    struct scan_texts purls = scan_texts_or_unknown(finding->package->purls);
-    struct matching matching = {.set = set, .package = *finding->package};
+    struct matching matching = {.set = set};
 
     if (set == NULL) {
         return NULL;
     }
     matching.names = json_array();
-    SCAN_TEXT_FOR_EACH (purl, purls) {
-        matching.package.purls = scan_texts_of(purl);
-        if (!scan_finding_is_exempt(finding, ask_set, &matching)) {
-            json_decref(matching.names);
-            return NULL;
-        }
+    if (!scan_finding_is_exempt(finding, ask_set, &matching)) {
+        json_decref(matching.names);
+        return NULL;
     }
     return matching.names;
 }

@@ -50,7 +50,8 @@ static struct reported_package package_of(const json_t *project, const json_t *f
                                        .version = json_member_string(found, "version"),
                                        .paths = json_object_get(project, "targetFile")};
 
-    if (read_is_system(origin.type) && package.name != NULL && strchr(package.name, '/') != NULL) {
+    if (origin.type != NULL && package_url_is_of_system(origin.type) && package.name != NULL &&
+        strchr(package.name, '/') != NULL) {
         package.name = strrchr(package.name, '/') + 1;
     }
     if (manager != NULL && manager[strcspn(manager, ":")] == ':' &&

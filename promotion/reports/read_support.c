@@ -1,8 +1,8 @@
 #include "promotion/reports/read_support.h"
 
 #include "base/json.h"
-#include "base/nearest.h"
 #include "promotion/reports/scan_builder.h"
+#include "promotion/reports/scan_match.h"
 #include "promotion/reports/severity.h"
 
 #include <stdio.h>
@@ -47,20 +47,14 @@ void read_cves(const char *text, json_t *ids)
 
 const char *read_only_cve(const json_t *ids)
 {
-    const char *cve = NULL;
+    struct cve_count count = {};
 
     for (size_t i = 0; i < json_array_size(ids); i++) {
-        const char *id = json_string_value(json_array_get(ids, i));
-
-        if (id == NULL || strncasecmp(id, "CVE-", 4) != 0) {
-            continue;
+        if (json_is_string(json_array_get(ids, i))) {
+            cve_count_add(&count, json_string_value(json_array_get(ids, i)));
         }
-        if (cve != NULL && strcasecmp(id, cve) != 0) {
-            return NULL;
-        }
-        cve = id;
     }
-    return cve;
+    return cve_count_only(count);
 }
 
 size_t read_severity(const json_t *rating, double score)
@@ -72,13 +66,6 @@ size_t read_severity(const json_t *rating, double score)
 
 /* --- package URLs ----------------------------------------------------------------------------- */
 
-bool read_is_system(const char *type)
-{
-    static const char *const types[] = {"deb", "rpm", "apk", NULL};
-
-    return type != NULL && name_is_listed(type, types);
-}
-
 static bool fits(const char *text, size_t max)
 {
     return text != NULL && text[0] != '\0' && strnlen(text, max) < max;
@@ -88,7 +75,7 @@ static bool fits(const char *text, size_t max)
 static bool write_name(const struct package_origin *origin, const char *name,
                        char out[PACKAGE_URL_MAX])
 {
-    if (read_is_system(origin->type)) {
+    if (package_url_is_of_system(origin->type)) {
         return fits(origin->distribution, PACKAGE_URL_MAX) &&
                snprintf(out, PACKAGE_URL_MAX, "%s/%s",
                         strcmp(origin->distribution, "rhel") == 0 ? "redhat" : origin->distribution,

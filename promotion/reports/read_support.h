@@ -31,9 +31,6 @@ struct package_origin {
     const char *arch;
 };
 
-/* Is it the type of the packages of a Linux distribution? */
-bool read_is_system(const char *type);
-
 constexpr int READ_URL_MAX = PACKAGE_URL_TEXT_MAX + 40;
 
 /* Write the package URL for the name and version of a package to out, and return it. NULL: the

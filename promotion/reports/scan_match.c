@@ -1,7 +1,6 @@
 #include "promotion/reports/scan_match.h"
 
 #include "base/json.h"
-#include "base/nearest.h"
 #include "base/text/letters.h"
 #include "base/text/package_url.h"
 
@@ -103,46 +102,73 @@ static bool is_cve(const char *id)
     return strncasecmp(id, "CVE-", 4) == 0;
 }
 
-/* Returns how many CVEs there are, but at most 2. */
-static size_t find_cve(struct scan_texts ids, const char **cve)
+void cve_count_add(struct cve_count *count, const char *id)
 {
-    *cve = NULL;
-    SCAN_TEXT_FOR_EACH (id, ids) {
-        if (is_cve(id) && *cve != NULL && strcasecmp(id, *cve) != 0) {
-            return 2;
-        }
-        *cve = is_cve(id) && *cve == NULL ? id : *cve;
+    if (is_cve(id)) {
+        count->first = count->first != NULL ? count->first : id;
+        count->has_several |= strcasecmp(id, count->first) != 0;
     }
-    return *cve != NULL;
+}
+
+const char *cve_count_only(struct cve_count count)
+{
+    return count.has_several ? NULL : count.first;
+}
+
+static struct cve_count count_cves(struct scan_texts ids)
+{
+    struct cve_count count = {};
+
+    SCAN_TEXT_FOR_EACH (id, ids) {
+        cve_count_add(&count, id);
+    }
+    return count;
 }
 
 const char *scan_finding_name(const struct scan_finding *finding)
 {
-    const char *cve;
+    const char *cve = cve_count_only(count_cves(finding->ids));
 
-    return find_cve(finding->ids, &cve) == 1 ? cve : finding->ids.first;
+    return cve != NULL ? cve : finding->ids.first;
 }
 
 /* A finding with a package URL is in a set under that, and also under its package's name, where
  * only findings without one look. Those are in a third place, where all look. */
 enum place { BY_URL, BY_NAME_WITH_URL, BY_NAME_ALONE };
 
-static void write_key(const struct scan_finding *finding, const struct identity *identity,
-                      enum scan_likeness likeness, enum place place, struct buffer *out)
+/* What a set has: a finding, or a package with the name "". It must not be copied. */
+struct entry {
+    const char *name;
+    const struct scan_package *package;
+    enum scan_likeness likeness;
+    struct identity identity;
+};
+
+static void entry_read(const char *name, const struct scan_package *package,
+                       enum scan_likeness likeness, struct entry *out)
 {
+    out->name = name;
+    out->package = package;
+    out->likeness = likeness;
+    identity_read(first_purl(package), package->version, &out->identity);
+}
+
+static void write_key(const struct entry *entry, enum place place, struct buffer *out)
+{
+    const struct identity *identity = &entry->identity;
     struct identity reported;
     json_t *package;
 
     if (place == BY_URL) {
-        package = key_of(identity->url.type, identity->url.name, identity, likeness);
+        package = key_of(identity->url.type, identity->url.name, identity, entry->likeness);
     } else {
         /* A report without package URLs may lack the epochs too. */
-        identity_read(NULL, scan_bare_version(finding->package->version), &reported);
-        package = key_of("", finding->package->name, &reported, likeness);
+        identity_read(NULL, scan_bare_version(entry->package->version), &reported);
+        package = key_of("", entry->package->name, &reported, entry->likeness);
     }
     buffer_init(out, SCAN_REPORT_MAX * 2);
     buffer_print(out, "%d ", (int)place);
-    for (const char *c = scan_finding_name(finding); *c != '\0'; c++) {
+    for (const char *c = entry->name; *c != '\0'; c++) {
         buffer_append_byte(out, (uint8_t)toupper((unsigned char)*c));
     }
     buffer_append_byte(out, '\n');
@@ -150,53 +176,74 @@ static void write_key(const struct scan_finding *finding, const struct identity 
     json_decref(package);
 }
 
-static json_t *find_at(const json_t *set, const struct scan_finding *finding,
-                       const struct identity *identity, enum scan_likeness likeness,
-                       enum place place)
+static json_t *find_at(const json_t *set, const struct entry *entry, enum place place)
 {
     struct buffer key;
     json_t *value;
 
-    write_key(finding, identity, likeness, place, &key);
+    write_key(entry, place, &key);
     value = json_object_get(set, buffer_string(&key));
     buffer_release(&key);
     return value;
 }
 
-static void put_at(json_t *set, const struct scan_finding *finding, const struct identity *identity,
-                   enum scan_likeness likeness, enum place place, json_t *value)
+static void put_at(json_t *set, const struct entry *entry, enum place place, json_t *value)
 {
     struct buffer key;
 
-    write_key(finding, identity, likeness, place, &key);
+    write_key(entry, place, &key);
     json_object_set_nocheck(set, buffer_string(&key), value);
     buffer_release(&key);
+}
+
+static json_t *find(const json_t *set, const char *name, const struct scan_package *package,
+                    enum scan_likeness likeness)
+{
+    struct entry entry;
+    json_t *value;
+
+    entry_read(name, package, likeness, &entry);
+    value = find_at(set, &entry, entry.identity.has_url ? BY_URL : BY_NAME_ALONE);
+    return value != NULL
+               ? value
+               : find_at(set, &entry, entry.identity.has_url ? BY_NAME_ALONE : BY_NAME_WITH_URL);
+}
+
+static void put(json_t *set, const char *name, const struct scan_package *package,
+                enum scan_likeness likeness, json_t *value)
+{
+    struct entry entry;
+
+    entry_read(name, package, likeness, &entry);
+    put_at(set, &entry, entry.identity.has_url ? BY_URL : BY_NAME_ALONE, value);
+    if (entry.identity.has_url) {
+        put_at(set, &entry, BY_NAME_WITH_URL, value);
+    }
+    json_decref(value);
 }
 
 json_t *scan_set_find(const json_t *set, const struct scan_finding *finding,
                       enum scan_likeness likeness)
 {
-    struct identity identity;
-    json_t *value;
-
-    identity_read(first_purl(finding->package), finding->package->version, &identity);
-    value = find_at(set, finding, &identity, likeness, identity.has_url ? BY_URL : BY_NAME_ALONE);
-    return value != NULL ? value
-                         : find_at(set, finding, &identity, likeness,
-                                   identity.has_url ? BY_NAME_ALONE : BY_NAME_WITH_URL);
+    return find(set, scan_finding_name(finding), finding->package, likeness);
 }
 
 void scan_set_put(json_t *set, const struct scan_finding *finding, enum scan_likeness likeness,
                   json_t *value)
 {
-    struct identity identity;
+    put(set, scan_finding_name(finding), finding->package, likeness, value);
+}
 
-    identity_read(first_purl(finding->package), finding->package->version, &identity);
-    put_at(set, finding, &identity, likeness, identity.has_url ? BY_URL : BY_NAME_ALONE, value);
-    if (identity.has_url) {
-        put_at(set, finding, &identity, likeness, BY_NAME_WITH_URL, value);
-    }
-    json_decref(value);
+json_t *scan_set_find_package(const json_t *set, const struct scan_package *package,
+                              enum scan_likeness likeness)
+{
+    return find(set, "", package, likeness);
+}
+
+void scan_set_put_package(json_t *set, const struct scan_package *package,
+                          enum scan_likeness likeness, json_t *value)
+{
+    put(set, "", package, likeness, value);
 }
 
 /* --- the IDs in statements -------------------------------------------------------------------- */
@@ -211,20 +258,34 @@ bool scan_finding_has_id(const struct scan_finding *finding, const char *id)
     return false;
 }
 
-bool scan_finding_is_exempt(const struct scan_finding *finding, scan_ask ask, void *data)
+static bool is_exempt_in(struct scan_texts ids, const struct scan_package *package, scan_ask ask,
+                         void *data)
 {
     enum scan_verdict verdict;
-    const char *cve;
 
-    if (find_cve(finding->ids, &cve) < 2) {
-        return ask(data, finding->ids) == VERDICT_EXEMPT;
+    if (!count_cves(ids).has_several) {
+        return ask(data, ids, package) == VERDICT_EXEMPT;
     }
-    verdict = ask(data, scan_texts_of(finding->ids.first));
+    verdict = ask(data, scan_texts_of(ids.first), package);
     if (verdict != VERDICT_SILENT) {
         return verdict == VERDICT_EXEMPT;
     }
-    SCAN_TEXT_FOR_EACH (id, finding->ids) {
-        if (is_cve(id) && ask(data, scan_texts_of(id)) != VERDICT_EXEMPT) {
+    SCAN_TEXT_FOR_EACH (id, ids) {
+        if (is_cve(id) && ask(data, scan_texts_of(id), package) != VERDICT_EXEMPT) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool scan_finding_is_exempt(const struct scan_finding *finding, scan_ask ask, void *data)
+{
+    struct scan_package package = *finding->package;
+    struct scan_texts purls = scan_texts_or_unknown(package.purls);
+
+    SCAN_TEXT_FOR_EACH (purl, purls) {
+        package.purls = scan_texts_of(purl);
+        if (!is_exempt_in(finding->ids, &package, ask, data)) {
             return false;
         }
     }
@@ -237,9 +298,8 @@ bool scan_finding_is_exempt(const struct scan_finding *finding, scan_ask ask, vo
  * "group/artifact" with a colon. Any other namespace is part of the name. */
 static bool is_called(const struct package_url *wanted, const char *reported, enum scan_doubt doubt)
 {
-    static const char *const of_systems[] = {"deb", "rpm", "apk", "alpm", NULL};
     const char *last = strrchr(wanted->name, '/');
-    bool may_be_short = doubt == DOUBT_INCLUDES || name_is_listed(wanted->type, of_systems);
+    bool may_be_short = doubt == DOUBT_INCLUDES || package_url_is_of_system(wanted->type);
     char name[PACKAGE_URL_MAX];
 
     if (reported[0] == '\0' || (size_t)snprintf(name, sizeof name, "%s", reported) >= sizeof name) {

@@ -12,6 +12,15 @@
 
 /* --- the same finding ------------------------------------------------------------------------- */
 
+/* Tells whether some IDs have no CVE, one, or several. All zero: no ID is counted yet. */
+struct cve_count {
+    const char *first; /* Borrowed; NULL: there is none. */
+    bool has_several;
+};
+void cve_count_add(struct cve_count *count, const char *id);
+/* NULL: there is none, or there are several. */
+const char *cve_count_only(struct cve_count count);
+
 /* The ID by which findings are told apart: their CVE if they have exactly one, and otherwise the
  * scanner's own ID. Borrowed. */
 const char *scan_finding_name(const struct scan_finding *finding);
@@ -31,6 +40,11 @@ json_t *scan_set_find(const json_t *set, const struct scan_finding *finding,
 /* Add the finding, or replace its value. The set takes the value. */
 void scan_set_put(json_t *set, const struct scan_finding *finding, enum scan_likeness likeness,
                   json_t *value);
+/* The same two for a set of packages. */
+json_t *scan_set_find_package(const json_t *set, const struct scan_package *package,
+                              enum scan_likeness likeness);
+void scan_set_put_package(json_t *set, const struct scan_package *package,
+                          enum scan_likeness likeness, json_t *value);
 
 /* A text that is equal for the same version of the same package in one report. The caller owns the
  * JSON string. Each argument may be NULL. */
@@ -47,12 +61,13 @@ bool scan_finding_has_id(const struct scan_finding *finding, const char *id);
 enum scan_verdict { VERDICT_SILENT, VERDICT_AFFECTED, VERDICT_EXEMPT };
 
 /* What the caller's statements say about the vulnerability that has all these IDs, in the package
- * of the finding. */
-typedef enum scan_verdict (*scan_ask)(void *data, struct scan_texts ids);
+ * of the finding under one of its package URLs. The package is borrowed for the call. */
+typedef enum scan_verdict (*scan_ask)(void *data, struct scan_texts ids,
+                                      const struct scan_package *package);
 
-/* Do the caller's statements exempt the finding? An advisory may be about several CVEs, which are
- * not aliases of each other. A statement about its own ID then decides, and without one, each of
- * the CVEs must be exempt. */
+/* Do the caller's statements exempt the finding, under each of its package URLs? An advisory may be
+ * about several CVEs, which are not aliases of each other. A statement about its own ID then
+ * decides, and without one, each of the CVEs must be exempt. */
 bool scan_finding_is_exempt(const struct scan_finding *finding, scan_ask ask, void *data);
 
 /* How to read a statement if the report lacks a detail that it names, such as the version. */

@@ -265,7 +265,7 @@ static struct scan_texts copy_texts(struct copying *copying, struct scan_texts t
 
 static const char *copy_text(struct copying *copying, const char *text)
 {
-    return copy_texts(copying, (struct scan_texts){text, text + strlen(text) + 1}).first;
+    return copy_texts(copying, scan_texts_of(text)).first;
 }
 
 static void copy_tables(struct copying *copying, const struct scan_report *from,
@@ -360,6 +360,13 @@ json_t *scan_texts_joined(struct scan_texts texts)
 bool scan_summary_report(const json_t *summary, struct digest *out)
 {
     return digest_parse(json_member_bytes(summary, "report"), out) == OK;
+}
+
+struct bytes scan_tool_of(struct bytes uri)
+{
+    ptrdiff_t at = bytes_find(uri, '@');
+
+    return at >= 0 ? bytes_slice(uri, 0, (size_t)at) : uri;
 }
 
 size_t scan_summary_count(const json_t *summary, size_t severity, bool is_fixable)

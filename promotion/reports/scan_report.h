@@ -97,6 +97,9 @@ json_t *scan_texts_joined(struct scan_texts texts);
 
 /* The digest of the blob. Returns false if the summary was stored below LEVEL_12. */
 bool scan_summary_report(const json_t *summary, struct digest *out);
+/* The URI of a scanner without its version, borrowed. A newer version of a tool takes the place of
+ * an older one. */
+struct bytes scan_tool_of(struct bytes uri);
 /* The number of findings. This also reads the lists that were stored below LEVEL_12. */
 size_t scan_summary_count(const json_t *summary, size_t severity, bool is_fixable);
 /* The same for those with and without a fix together. */

@@ -1,4 +1,5 @@
 #include "promotion/scans/image_scan.h"
+
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -615,10 +616,8 @@ struct absence {
 struct scan_witness scan_witness_of(struct bytes signer, struct bytes scanner, uint64_t known_ms)
 {
     struct scan_witness witness = {.signer = signer, .known_ms = known_ms};
-    ptrdiff_t at = bytes_find(scanner, '@');
 
-    digest_of(DIGEST_SHA256, at >= 0 ? bytes_slice(scanner, 0, (size_t)at) : scanner,
-              &witness.tool);
+    digest_of(DIGEST_SHA256, scan_tool_of(scanner), &witness.tool);
     return witness;
 }
 

@@ -221,28 +221,6 @@ static bool add_row(struct listing *listing, json_t *row, const struct origin *o
     return *size <= listing->share;
 }
 
-/* A set of packages is a set of findings that all have the same ID. */
-static struct scan_finding any_finding_in(const struct scan_package *package)
-{
-    static const char id[] = "any";
-
-    return (struct scan_finding){.ids = {id, id + sizeof id}, .package = package};
-}
-
-static void put_package(json_t *set, const struct scan_package *package)
-{
-    const struct scan_finding finding = any_finding_in(package);
-
-    scan_set_put(set, &finding, SAME_VERSION, json_true());
-}
-
-static bool has_package(const json_t *set, const struct scan_package *package)
-{
-    const struct scan_finding finding = any_finding_in(package);
-
-    return scan_set_find(set, &finding, SAME_VERSION) != NULL;
-}
-
 /* The packages to which no finding of any report points. */
 static void add_sound_rows(struct listing *listing, size_t size)
 {
@@ -252,15 +230,16 @@ static void add_sound_rows(struct listing *listing, size_t size)
 
     for (const struct origin *origin = listing->origins; origin < end; origin++) {
         for (size_t i = 0; i < origin->selected->n_findings; i++) {
-            put_package(seen, origin->selected->findings[i].package);
+            scan_set_put_package(seen, origin->selected->findings[i].package, SAME_VERSION,
+                                 json_true());
         }
     }
     for (const struct origin *origin = listing->origins; origin < end; origin++) {
         for (size_t i = 0; i < origin->selected->n_packages && has_room; i++) {
             const struct scan_package *package = &origin->selected->packages[i];
 
-            if (!has_package(seen, package)) {
-                put_package(seen, package);
+            if (scan_set_find_package(seen, package, SAME_VERSION) == NULL) {
+                scan_set_put_package(seen, package, SAME_VERSION, json_true());
                 has_room = add_row(listing, scan_package_json(package), origin, &size);
             }
         }

@@ -53,6 +53,7 @@ static void add_listing(void *data, const struct image_report *report)
 {
     const struct listings *listings = data;
     const json_t *summary = report->summary;
+    struct bytes tool = scan_tool_of(json_member_bytes(summary, "scanner"));
     json_t *author;
 
     if (!digest_equal(report->manifest->digest, listings->manifest) || !report->has_findings ||
@@ -62,8 +63,7 @@ static void add_listing(void *data, const struct image_report *report)
         return;
     }
     author = json_sprintf("%d " BYTES_FMT " " BYTES_FMT, report->result != NULL,
-                          BYTES_ARG(report->signer),
-                          BYTES_ARG(json_member_bytes(summary, "scanner")));
+                          BYTES_ARG(report->signer), BYTES_ARG(tool));
     json_object_set_new(listings->blobs, json_string_value(author),
                         json_of_digest(&report->stored.digest));
     json_decref(author);
@@ -106,20 +106,13 @@ static bool find_blobs(const struct change_pair *pair, const struct digest manif
 /* --- their difference ------------------------------------------------------------------------- */
 
 struct difference {
-    /* Sets of findings (promotion/reports/scan_match.h), of which all have the same ID. */
+    /* Sets of packages (promotion/reports/scan_match.h). */
     json_t *versions[2]; /* The packages of each image. */
     json_t *packages;    /* Their rows. */
     json_t *rows;
 };
 
 static const char *const version_keys[2] = {"before", "after"};
-
-static struct scan_finding as_finding(const struct scan_package *package)
-{
-    static const char id[] = "package";
-
-    return (struct scan_finding){.ids = {id, id + sizeof id}, .package = package};
-}
 
 static bool has_url(const struct scan_package *package)
 {
@@ -129,16 +122,15 @@ static bool has_url(const struct scan_package *package)
 static void add_version(struct difference *difference, size_t side,
                         const struct scan_package *package)
 {
-    const struct scan_finding key = as_finding(package);
-    json_t *row = scan_set_find(difference->packages, &key, SAME_PACKAGE);
+    json_t *row = scan_set_find_package(difference->packages, package, SAME_PACKAGE);
 
     if (row == NULL) {
         row = json_pack("{s:s, s:n, s:[], s:[]}", "name", package->name, "purl", "before", "after");
         json_array_append(difference->rows, row);
-        scan_set_put(difference->packages, &key, SAME_PACKAGE, row);
+        scan_set_put_package(difference->packages, package, SAME_PACKAGE, row);
     }
     json_array_append_new(json_object_get(row, version_keys[side]), json_string(package->version));
-    if (scan_set_find(difference->versions[1 - side], &key, SAME_VERSION) == NULL) {
+    if (scan_set_find_package(difference->versions[1 - side], package, SAME_VERSION) == NULL) {
         json_object_set_new(row, "differs", json_true());
     }
     if (has_url(package)) {
@@ -182,9 +174,8 @@ static json_t *compare_reports(const struct scan_report *reports[2])
 
     for (size_t side = 0; side < 2; side++) {
         for (size_t i = 0; i < reports[side]->n_packages; i++) {
-            const struct scan_finding key = as_finding(&reports[side]->packages[i]);
-
-            scan_set_put(difference.versions[side], &key, SAME_VERSION, json_true());
+            scan_set_put_package(difference.versions[side], &reports[side]->packages[i],
+                                 SAME_VERSION, json_true());
         }
     }
     /* In the other order, a package without a URL would join all its namesakes into one row. */

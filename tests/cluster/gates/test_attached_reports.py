@@ -217,6 +217,17 @@ def test_only_its_own_signer_replaces_a_malformed_report(cluster, keys, bad, goo
     assert shop.gate()["result"] == "pass"
 
 
+def test_a_malformed_report_stops_only_gates_that_take_its_scanner(cluster, keys):
+    shop = Shop(cluster, keys, scanners=["pkg:github/aquasecurity/trivy*"], **DENIES)
+    shop.attach(predicate(trivy()))
+    shop.attach(predicate({"matches": "many"}, GRYPE))
+    assert shop.gate()["result"] == "pass"
+    shop.attach(predicate(trivy(None)))
+    assert shop.gate()["code"] == "SCAN_REFUSED"
+    shop.attach(predicate(trivy(), TRIVY + ".1"))  # A newer version is the same scanner.
+    assert shop.gate()["result"] == "pass"
+
+
 @pytest.mark.parametrize("place", [0, 1], ids=["first", "last"])
 def test_the_report_of_an_index_does_not_pass_for_a_malformed_one_of_a_platform(cluster, keys, place):
     shop = Shop(cluster, keys, allPlatforms=False, **DENIES)

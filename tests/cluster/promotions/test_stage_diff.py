@@ -352,7 +352,8 @@ def test_attached_reports_are_compared_by_package_urls_and_cves(cluster, tmp_pat
 
     def push(version, packages, findings):
         Attacher(cluster).attest(1, f"dev/{team.name}/web", team.push("web", version), key, RESULT, {
-            "scanner": {"uri": "pkg:github/aquasecurity/trivy@0.58", "result": trivy_report(packages, findings)},
+            # The scanner is upgraded between the releases.
+            "scanner": {"uri": f"pkg:github/aquasecurity/trivy@{version}", "result": trivy_report(packages, findings)},
             "metadata": {"scanFinishedOn": datetime.datetime.now(datetime.timezone.utc).isoformat()}})
 
     push("1.0.0", [deb, same], [(deb, "CVE-2026-1"), (deb, "GHSA-aaaa", "CVE-2026-2"), (deb, "CVE-2026-3"),

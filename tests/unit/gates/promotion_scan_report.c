@@ -403,7 +403,7 @@ static void test_match__exempts_a_package_only_for_all_its_architectures(void **
 }
 
 /* data: an object that says for some IDs whether they are exempt. */
-static enum scan_verdict ask(void *data, struct scan_texts ids)
+static enum scan_verdict ask(void *data, struct scan_texts ids, const struct scan_package *)
 {
     SCAN_TEXT_FOR_EACH (id, ids) {
         if (json_object_get(data, id) != NULL) {
