@@ -60,17 +60,19 @@ enum error digest_parse(struct bytes text, struct digest *out)
     }
     name = bytes_slice(text, 0, (size_t)colon);
     rest = bytes_slice(text, (size_t)colon + 1, text.size);
-    if (!is_algorithm_text(name) || !is_encoded_text(rest)) {
-        return ERROR_INVALID;
-    }
     for (i = 0; i < sizeof algorithms / sizeof algorithms[0]; i++) {
         if (bytes_equal_string(name, algorithms[i].name)) {
-            out->algorithm = algorithms[i].algorithm;
-            out->size = algorithms[i].size;
-            return hex_parse(rest, out->raw, out->size) ? OK : ERROR_INVALID;
+            struct digest digest = {.algorithm = algorithms[i].algorithm,
+                                    .size = algorithms[i].size};
+
+            if (!hex_parse(rest, digest.raw, digest.size)) {
+                return ERROR_INVALID;
+            }
+            *out = digest;
+            return OK;
         }
     }
-    return ERROR_UNSUPPORTED;
+    return is_algorithm_text(name) && is_encoded_text(rest) ? ERROR_UNSUPPORTED : ERROR_INVALID;
 }
 
 enum error digest_unpack(struct bytes packed, struct digest *out)

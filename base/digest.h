@@ -19,7 +19,7 @@ struct digest {
     uint8_t raw[DIGEST_RAW_MAX];
 };
 
-/* ERROR_INVALID: not in the grammar; ERROR_UNSUPPORTED: another algorithm. */
+/* ERROR_INVALID: not in the grammar; ERROR_UNSUPPORTED: another algorithm. *out is then empty. */
 enum error digest_parse(struct bytes text, struct digest *out);
 /* From algorithm and raw bytes, as kept in the catalog (one byte of algorithm, then raw). */
 enum error digest_unpack(struct bytes packed, struct digest *out);

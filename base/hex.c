@@ -14,12 +14,13 @@ void hex_format(struct bytes bytes, char *text)
     text[2 * i] = '\0';
 }
 
+/* -1: it is no digit. A test for each kind of digit would be mispredicted for half of a hash. */
 static int value_of(uint8_t digit)
 {
-    if (digit >= '0' && digit <= '9') {
-        return digit - '0';
-    }
-    return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
+    static const uint8_t successors[UINT8_MAX + 1] = {['0'] = 1,  2,  3,  4,  5,  6, 7, 8, 9, 10,
+                                                      ['a'] = 11, 12, 13, 14, 15, 16};
+
+    return successors[digit] - 1;
 }
 
 bool hex_parse(struct bytes text, uint8_t *out, size_t size)

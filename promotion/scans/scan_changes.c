@@ -53,7 +53,7 @@ static struct scan_finding reduced(const struct scan_finding *finding, const cha
 {
     static const struct scan_package any = {.name = "", .version = ""};
 
-    return (struct scan_finding){.ids = {id, id + strlen(id) + 1},
+    return (struct scan_finding){.ids = scan_texts_of(id),
                                  .package = detail == NO_NAME ? &any : finding->package};
 }
 

@@ -105,10 +105,11 @@ class Shop:
             {"name": "dev", "repos": "dev/*", "write": "open"},
             {"name": "prod", "repos": "prod/*", "write": "promotion-only", "from": "dev", "gates": list(gates)}]})
 
-    def build(self, key, tag, findings):
-        """Pushes an image to dev/KEY, and signs its report. Returns its digest, and a function that hands that in."""
-        repository = f"dev/{key}"
-        digest = self.cluster.push_image(1, repository, tag, f"{key} {tag}")
+    def build(self, key, tag, findings, name=None):
+        """Pushes an image to dev/NAME, or else dev/KEY, and signs its report. Returns its digest, and a function that
+        hands the report in."""
+        repository = f"dev/{name or key}"
+        digest = self.cluster.push_image(1, repository, tag, f"{repository} {tag}")
         if key == "ci":
             envelope = self.signer.attestation(digest, RESULT, {
                 "scanner": {"uri": f"{URIS['trivy']}@0.70.0", "result": trivy(findings, False)},
@@ -213,8 +214,12 @@ def bench_reports(options, say):
 
 # --- searches -------------------------------------------------------------------------------------
 
-def fill(cluster, services):
-    """The images of a service differ only in an annotation, and have the same result."""
+def findings_of(service):
+    return [*stages.findings(service, stages.OLD), Finding(COMMON), *([] if service else [Finding(RARE)])]
+
+
+def fill_results(cluster, services):
+    """BUILDS images of each service differ only in an annotation, and have the same result."""
     worker = ScanWorker(cluster)
     base = scanning.image()
 
@@ -222,10 +227,22 @@ def fill(cluster, services):
         repository, manifest = f"service-{service}/web", json.loads(base.manifest)
         digests = [scanning.push(cluster, f"{repository}:1.{i}.0", scanning.Artifact(
             manifest | {"annotations": {"build": f"{service} {i}"}}, () if i else base.blobs)) for i in range(BUILDS)]
-        findings = [*stages.findings(service, stages.OLD), Finding(COMMON), *([] if service else [Finding(RARE)])]
-        envelope = signed_result(worker, digests, findings)
+        envelope = signed_result(worker, digests, findings_of(service))
         for digest in digests:
             put_result(worker, digest, envelope)
+
+    stages.in_parallel(add, range(services))
+
+
+def fill_attached(cluster, services):
+    """Each service has one image with its own report."""
+    shop = Shop(cluster)
+    shop.set_gates({"id": "scan", "type": "vulnerabilities", "signers": ["ci"], "max": {"critical": 0}})
+
+    def add(service):
+        _, hand_in = shop.build("ci", "1.0.0", findings_of(service), f"service-{service}")
+        hand_in()
+        shop.request(f"service-{service}", "1.0.0", dry_run=True)  # 0.11 reads a report when a gate needs it.
 
     stages.in_parallel(add, range(services))
 
@@ -241,25 +258,31 @@ def search(cluster, cve, is_cold, found, images):
     return seconds
 
 
-def bench_cve(options, say):
-    services, lines = max(1, options.results // BUILDS), []
-    images = services * BUILDS
+def rows_searches(options, source, fill, builds):
+    """builds: the images that fill() gives each service."""
+    services = max(1, options.results // BUILDS)
+    images = services * builds
     with contextlib.ExitStack() as stack:
         clusters = both_builds(stack, options, 1)
         stages.in_parallel(lambda cluster: fill(cluster, services), clusters.values())
-        for (cve, found), is_cold in itertools.product(((ABSENT, 0), (RARE, BUILDS), (COMMON, images)), (True, False)):
+        for (cve, found), is_cold in itertools.product(((ABSENT, 0), (RARE, builds), (COMMON, images)), (True, False)):
             today, earlier = beside.by_turns(options, {
                 name: (lambda _, cluster=cluster: search(cluster, cve, is_cold, found, images), None)
                 for name, cluster in clusters.items()}).values()
-            lines.append([f"{found:,}", "after a restart" if is_cold else "repeated", today.text(), earlier.text(),
-                          against.text(beside.ratios(today.seconds, earlier.seconds), ".2f")])
+            yield [source, f"{found:,} of {images:,}", "after a restart" if is_cold else "repeated", today.text(),
+                   earlier.text(), against.text(beside.ratios(today.seconds, earlier.seconds), ".2f")]
+
+
+def bench_cve(options, say):
+    lines = [*rows_searches(options, "from a worker", fill_results, BUILDS),
+             *rows_searches(options, "attached", fill_attached, 1)]
     say(f"## Searches for a CVE, against {options.earlier or 'newest'}")
     say()
-    say(f"`caisson image list --cve` on one node with {images:,} images. Each {BUILDS} have the same made-up result of "
-        f"about {stages.FOUND} findings. Medians of {options.turns} rounds by turns, with the files in the page cache. "
-        f"Ratios above 1: today's build is faster; {options.busy()}.")
+    say(f"`caisson image list --cve` on one node, with made-up reports of about {stages.FOUND} findings. Each "
+        f"result of a worker is that of {BUILDS} images. Medians of {options.turns} rounds by turns, with the files in "
+        f"the page cache. Ratios above 1: today's build is faster; {options.busy()}.")
     say()
-    table(say, ["images with the CVE", "search", "today, ms", "earlier, ms", "speed ratio"], lines)
+    table(say, ["reports", "images with the CVE", "search", "today, ms", "earlier, ms", "speed ratio"], lines)
 
 
 # --- promotions -----------------------------------------------------------------------------------

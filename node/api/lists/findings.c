@@ -81,6 +81,7 @@ struct listing {
     /* The current image. */
     struct digest subject;
     enum coverage coverage;
+    bool has_result;                              /* A worker has scanned it. */
     bool is_unverified, is_too_large, is_refused; /* It has such a report. */
     size_t size;                                  /* The bytes of its rows in all repositories. */
     size_t share;                                 /* The most of those for one repository. */
@@ -365,6 +366,7 @@ static void read_results(struct listing *listing)
     SCAN_FOR_EACH(row, listing->txn, &listing->subject)
     {
         if (row.has_result) {
+            listing->has_result = true;
             note_coverage(listing, coverage_of(listing->query, row.result.details, true));
             note_coverage(listing,
                           is_outdated(listing->txn, &row) ? COVERAGE_OUTDATED : COVERAGE_NONE);
@@ -481,6 +483,7 @@ static json_t *list_image(struct listing *listing, const struct repositories *re
     bool is_known_in_all = true;
 
     listing->coverage = COVERAGE_NONE;
+    listing->has_result = false;
     listing->is_unverified = listing->is_too_large = listing->is_refused = false;
     listing->size = listing->fix_search_cost = 0;
     listing->share = IMAGE_SIZE_MAX / repositories->n;
@@ -499,25 +502,12 @@ static bool has_unread_report(const struct listing *listing)
     return listing->is_unverified || listing->is_too_large || listing->is_refused;
 }
 
-static bool has_result(const struct listing *listing)
-{
-    struct scan_record row;
-
-    SCAN_FOR_EACH(row, listing->txn, &listing->subject)
-    {
-        if (row.has_result) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* An index or a chart counts only if a report about it was not read. */
 static void count_image(struct listing *listing, const struct repositories *repositories,
                         const struct manifest_record *manifest)
 {
     struct findings_search *search = listing->search;
-    bool is_image = manifest_is_runnable(manifest) || has_result(listing);
+    bool is_image = listing->has_result || manifest_is_runnable(manifest);
 
     if (is_image && listing->coverage == COVERAGE_NONE) {
         read_indexes(listing, repositories);
