@@ -206,10 +206,11 @@ def test_an_older_report_does_not_pass_for_a_malformed_one(cluster, keys, bad):
     assert shop.gate()["result"] == "pass"
 
 
-@pytest.mark.parametrize("bad, good", [("ci", "other"), ("other", "ci")])
-def test_only_its_own_signer_replaces_a_malformed_report(cluster, keys, bad, good):
+@pytest.mark.parametrize("bad, good, is_first", [("ci", "other", False), ("other", "ci", False), ("ci", "other", True)])
+def test_only_its_own_signer_replaces_a_malformed_report(cluster, keys, bad, good, is_first):
     shop = Shop(cluster, keys, signers=["ci", "other"], **DENIES)
-    shop.attach(predicate(trivy()), signer=bad)
+    if not is_first:
+        shop.attach(predicate(trivy()), signer=bad)
     shop.attach(predicate(trivy(None)), signer=bad)
     shop.attach(predicate(trivy()), signer=good)
     assert shop.gate()["code"] == "SCAN_REFUSED"
@@ -228,8 +229,8 @@ def test_a_malformed_report_stops_only_gates_that_take_its_scanner(cluster, keys
     assert shop.gate()["result"] == "pass"
 
 
-@pytest.mark.parametrize("place", [0, 1], ids=["first", "last"])
-def test_the_report_of_an_index_does_not_pass_for_a_malformed_one_of_a_platform(cluster, keys, place):
+@pytest.mark.parametrize("place, has_old", [(0, False), (1, False), (1, True)], ids=["first", "last", "outdated"])
+def test_the_report_of_an_index_does_not_pass_for_a_malformed_one_of_a_platform(cluster, keys, place, has_old):
     shop = Shop(cluster, keys, allPlatforms=False, **DENIES)
     images = {name: shop.push(name) for name in ("amd64", "arm64")}
     index = json.dumps({"schemaVersion": 2, "mediaType": caisson.INDEX, "manifests": [
@@ -237,9 +238,12 @@ def test_the_report_of_an_index_does_not_pass_for_a_malformed_one_of_a_platform(
          "size": len(cluster.call(1, f"/v2/{shop.repository}/manifests/{digest}").body)}
         for name, digest in images.items()]}).encode()
     caisson.expect(cluster.put_manifest(1, shop.repository, "1.0.0", index, caisson.INDEX), 201)
+    platform = [*images.values()][place]
     shop.attach(predicate(trivy()), caisson.digest_of(index))
+    if has_old:
+        shop.attach(predicate(trivy()) | {"metadata": {"scanFinishedOn": "2020-01-01T00:00:00Z"}}, platform)
     assert shop.gate()["result"] == "pass"
-    shop.attach(predicate(trivy(None)), [*images.values()][place])
+    shop.attach(predicate(trivy(None)), platform)
     assert shop.gate()["code"] == "SCAN_REFUSED"
 
 
