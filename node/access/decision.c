@@ -510,6 +510,8 @@ enum error access_decide(struct worker *worker, const struct identity *identity,
         return access_check_action(worker, identity, ACTIONS_UPLOAD, repository, why);
     case ACCESS_DELETE:
         return access_check_action(worker, identity, ACTION_DELETE, repository, why);
+    case ACCESS_OWNER:
+    case ACCESS_REVIEW:
     case ACCESS_ADMIN:
         return check_on_cluster(worker, identity, ACTION_ADMIN, "administer the cluster", why);
     case ACCESS_AUDIT:

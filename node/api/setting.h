@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "node/api/forms/form.h"
 #include "node/api/operation.h"
+#include "store/catalog/config/owners.h"
 
 #include <jansson.h>
 
@@ -14,6 +15,7 @@
  * `caisson apply` calls the same steps without an exchange (node/api/config/kinds.h). */
 struct setting_handler {
     const struct form_kind *kind;
+    enum owned_kind owned; /* OWNED_NONE: its settings have no owner. */
     /* All objects in the form of a PUT, without secrets, as a new list. */
     json_t *(*list)(struct catalog_txn *txn);
     /* Write the command that creates or changes an object; the call has its body and name.

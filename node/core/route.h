@@ -28,8 +28,12 @@ enum access {
     ACCESS_APPROVE, /* Checked by the handler against the promotion's repositories. */
     ACCESS_ADMIN,
     ACCESS_AUDIT, /* Requires the action audit on the cluster, which administrators have, too. */
-    ACCESS_PEER,  /* The internal listener, with a node's certificate. */
-    ACCESS_JOIN,  /* The internal listener, with a join token in the body. */
+    /* These two admit a team's leads, and the second also its auditors. The handler must filter
+     * what it shows (node/access/owner_rights.h), and apply judges the commands. */
+    ACCESS_OWNER,  /* Requires admin on the cluster, or on some pattern. */
+    ACCESS_REVIEW, /* Requires audit or admin on the cluster, or on some pattern. */
+    ACCESS_PEER,   /* The internal listener, with a node's certificate. */
+    ACCESS_JOIN,   /* The internal listener, with a join token in the body. */
 };
 
 /* Use this macro for every row: access 0 does not compile. */

@@ -214,6 +214,8 @@ constexpr int ACTOR_MAX = 128;
     X(COMMAND_STAGE_IMPORT, 164, "stage.import")                                                   \
     X(COMMAND_STAGE_RECEIPT, 165, "stage.receipt")                                                 \
     X(COMMAND_RELEASES_MIGRATE, 166, "releases.migrate")                                           \
+    X(COMMAND_ACCOUNTS_USED, 71, "accounts.used")                                                  \
+    X(COMMAND_LOGINS_NOTE, 72, "logins.note")                                                      \
     X(COMMAND_CLOCK_CHECK, 39, "clock.check")                                                      \
     X(COMMAND_LEASE_SYNC, 49, "lease.sync")                                                        \
     X(COMMAND_HISTORY_PRUNE, 173, "history.cut")                                                   \
@@ -238,6 +240,11 @@ struct command_context {
     struct bytes origin;
     /* The permissions in the auth context. Empty if the command relies on none. */
     struct bytes rights;
+    /* Also from the auth context (store/catalog/config/owners.h): the stated owners, whether the
+     * actor is judged as a team's lead, and the hash of the key that was presented, if any. */
+    struct bytes owners;
+    bool is_delegated;
+    struct bytes key;
     /* The id of the acting promotion for the tag history, or empty. promotion/ sets it in a copy
      * of the context. */
     struct bytes promotion;

@@ -142,7 +142,9 @@ struct unpacker;
     X(TABLE_PUBLIC, "public-repositories")                                                         \
     X(TABLE_RELEASES, "releases")                                                                  \
     X(TABLE_UNLISTED_TAGS, "unlisted-tags")                                                        \
-    X(TABLE_EXCERPTS, "excerpts")
+    X(TABLE_EXCERPTS, "excerpts")                                                                  \
+    X(TABLE_OWNERS, "owners")                                                                      \
+    X(TABLE_LAST_USES, "last-uses")
 
 enum table {
 #define X(id, name) id,

@@ -19,6 +19,7 @@ struct user_record;
 constexpr unsigned USER_MARK_SIZE = 8;
 constexpr size_t AUTH_CONTEXT_RIGHTS_MAX = 256 * 1024;
 constexpr size_t AUTH_CONTEXT_NAMES_MAX = 224 * 1024;
+constexpr size_t AUTH_CONTEXT_OWNERS_MAX = 128 * 1024;
 constexpr size_t AUTH_CONTEXT_SIZE_MAX = AUTH_CONTEXT_RIGHTS_MAX + AUTH_CONTEXT_NAMES_MAX + 1024;
 
 /* What must stay true for a login to count. It holds no secret. Members that are zero demand
@@ -43,6 +44,9 @@ struct auth_context {
     /* The command was made from the settings at this index, and only counts if they have not
      * changed since (store/catalog/config/bundle.h); 0: no such condition. */
     uint64_t settings_seen;
+    /* From LEVEL_12 on, for store/catalog/config/owners.h. */
+    struct bytes owners; /* Written by owners_state(). */
+    bool is_delegated; /* A route of settings has admitted a caller without admin on the cluster. */
 };
 
 /* A value that changes only with the account and its password. */
