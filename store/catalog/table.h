@@ -143,7 +143,7 @@ struct unpacker;
     X(TABLE_RELEASES, "releases")                                                                  \
     X(TABLE_UNLISTED_TAGS, "unlisted-tags")                                                        \
     X(TABLE_EXCERPTS, "excerpts")                                                                  \
-    X(TABLE_OWNERS, "owners")                                                                      \
+    X(TABLE_SETTING_OWNERS, "owners")                                                              \
     X(TABLE_LAST_USES, "last-uses")
 
 enum table {

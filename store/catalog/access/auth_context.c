@@ -1,6 +1,6 @@
 /* A packed auth context is
  *   [user, ends_ms, revision, mark, key, session, issuer, issuer_revision, rights, names
- *    (, settings_seen)]
+ *    (, settings_seen (, owners, is_delegated))]
  * where mark, key and session are empty if they are zero, and rights is a binary with one
  * [repository, actions] after the other. */
 
@@ -22,6 +22,7 @@
 #include <string.h>
 
 constexpr int AUTH_CONTEXT_FIELDS = 10;
+constexpr int AUTH_CONTEXT_FIELDS_MAX = 13;
 
 void user_mark(const struct user_record *user, uint8_t mark[USER_MARK_SIZE])
 {
@@ -81,8 +82,10 @@ static struct bytes if_set(const uint8_t *field, size_t size)
 void auth_context_pack(struct buffer *out, const struct auth_context *auth)
 {
     const struct credential *credential = &auth->credential;
+    bool has_owners = auth->owners.size > 0 || auth->is_delegated;
+    bool has_seen = auth->settings_seen != 0 || has_owners;
 
-    pack_array(out, AUTH_CONTEXT_FIELDS + (auth->settings_seen != 0));
+    pack_array(out, has_owners ? AUTH_CONTEXT_FIELDS_MAX : AUTH_CONTEXT_FIELDS + has_seen);
     pack_string(out, auth->user);
     pack_uint(out, credential->ends_ms);
     pack_uint(out, credential->revision);
@@ -93,8 +96,12 @@ void auth_context_pack(struct buffer *out, const struct auth_context *auth)
     pack_uint(out, credential->issuer_revision);
     pack_bin(out, auth->rights);
     pack_bin(out, auth->names);
-    if (auth->settings_seen != 0) {
+    if (has_seen) {
         pack_uint(out, auth->settings_seen);
+    }
+    if (has_owners) {
+        pack_bin(out, auth->owners);
+        pack_bool(out, auth->is_delegated);
     }
 }
 
@@ -116,7 +123,7 @@ enum error auth_context_unpack(struct bytes packed, struct auth_context *out)
     *out = (struct auth_context){.user = BYTES_NONE};
     unpack_start(&in, packed);
     n = unpack_array(&in);
-    if (n != AUTH_CONTEXT_FIELDS && n != AUTH_CONTEXT_FIELDS + 1) {
+    if (n != AUTH_CONTEXT_FIELDS && n != AUTH_CONTEXT_FIELDS + 1 && n != AUTH_CONTEXT_FIELDS_MAX) {
         return ERROR_INVALID;
     }
     out->user = unpack_string(&in, ACTOR_MAX);
@@ -130,6 +137,10 @@ enum error auth_context_unpack(struct bytes packed, struct auth_context *out)
     out->rights = unpack_bin(&in, AUTH_CONTEXT_RIGHTS_MAX);
     out->names = unpack_bin(&in, AUTH_CONTEXT_NAMES_MAX);
     out->settings_seen = n > AUTH_CONTEXT_FIELDS ? unpack_uint(&in) : 0;
+    if (n == AUTH_CONTEXT_FIELDS_MAX) {
+        out->owners = unpack_bin(&in, AUTH_CONTEXT_OWNERS_MAX);
+        out->is_delegated = unpack_bool(&in);
+    }
     unpack_start(&rights, out->rights);
     while (take_right(&rights, &repository, &actions)) {
     }

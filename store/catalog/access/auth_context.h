@@ -20,6 +20,7 @@ constexpr unsigned USER_MARK_SIZE = 8;
 constexpr size_t AUTH_CONTEXT_RIGHTS_MAX = 256 * 1024;
 constexpr size_t AUTH_CONTEXT_NAMES_MAX = 224 * 1024;
 constexpr size_t AUTH_CONTEXT_OWNERS_MAX = 128 * 1024;
+/* The owners take the room of the names, which commands about settings do not have. */
 constexpr size_t AUTH_CONTEXT_SIZE_MAX = AUTH_CONTEXT_RIGHTS_MAX + AUTH_CONTEXT_NAMES_MAX + 1024;
 
 /* What must stay true for a login to count. It holds no secret. Members that are zero demand

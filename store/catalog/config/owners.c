@@ -5,7 +5,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
-/* TABLE_OWNERS: kind, name -> the pattern. */
+/* TABLE_SETTING_OWNERS: kind, name -> the pattern. */
 
 static struct table_key owner_key(enum owned_kind kind, struct bytes name)
 {
@@ -26,7 +26,8 @@ struct bytes catalog_owner(struct catalog_txn *txn, enum owned_kind kind, struct
         return BYTES_NONE;
     }
     key = owner_key(kind, name);
-    return table_get(txn, TABLE_OWNERS, table_key_view(&key), &owner) == OK ? owner : BYTES_NONE;
+    return table_get(txn, TABLE_SETTING_OWNERS, table_key_view(&key), &owner) == OK ? owner
+                                                                                    : BYTES_NONE;
 }
 
 void owners_state(struct buffer *owners, enum owned_kind kind, struct bytes name,
