@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "node/access/access.h"
 #include "node/access/next_stage.h"
+#include "node/access/owner_rights.h"
 #include "node/access/token.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
@@ -12,16 +13,18 @@
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/keys.h"
+#include "store/catalog/access/pattern_rights.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/reserved_names.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/glob_pairs.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/scans/database_guard.h"
 #include "store/catalog/table.h"
@@ -281,44 +284,19 @@ bool access_view_depends_on_upstream(const struct access_view *view, struct byte
            account_passes(&decision) && is_in_scope(&decision);
 }
 
-/* The rights that hold in all repositories of a glob. */
-struct common_rights {
-    struct bytes glob;
-    struct rights rights;
-};
-
-static void add_common_rights(void *data, struct bytes through, struct bytes grants)
-{
-    struct common_rights *common = data;
-    struct grant grant;
-
-    (void)through;
-    GRANT_FOR_EACH (grant, grants) {
-        if ((grant.bits & GRANT_DENIES) != 0) {
-            common->rights.denied |=
-                repository_globs_overlap(grant.glob, common->glob) ? grant.bits & ACTIONS_ALL : 0;
-        } else if (repository_glob_covers(grant.glob, common->glob)) {
-            common->rights.allowed |= grant.bits & ACTIONS_ALL;
-        }
-    }
-}
-
 bool access_view_may_all(const struct access_view *view, unsigned action, struct bytes glob)
 {
     struct bytes subject = bytes_of(view->identity->name, view->identity->size), limits;
-    struct common_rights owner = {.glob = glob}, key = {.glob = glob};
 
     /* Taken as a name, the glob passes all other steps, and enters the auth context. */
     if (glob.size == 0 || glob.size > NAME_MAX_SIZE || !access_view_may(view, action, glob)) {
         return false;
     }
     if (access_key_limits(view, &limits)) {
-        add_common_rights(&key, BYTES_NONE, limits);
-        action &= rights_settle(&key.rights);
+        action &= pattern_rights_of_grants(limits, glob);
     }
-    if (!view->is_everything && !subject_rights(view->txn, subject, BYTES_NONE).is_administrator) {
-        subject_walk(view->txn, subject, add_common_rights, &owner);
-        action &= rights_settle(&owner.rights);
+    if (!view->is_everything) {
+        action &= pattern_rights_of_subject(view->txn, subject, glob);
     }
     return action != 0;
 }
@@ -487,11 +465,45 @@ static enum error check_on_cluster(struct worker *worker, const struct identity 
     return step == DECISION_STEPS ? OK : refuse(identity, what, why);
 }
 
+/* Admits those who have the action on the cluster, or on all of some pattern. */
+static enum error check_on_pattern(struct worker *worker, const struct identity *identity,
+                                   unsigned action, const char *what, struct reason *why)
+{
+    enum error error = check_on_cluster(worker, identity, action, what, why);
+    struct catalog_txn own, *txn = identity->txn;
+    struct access_view view;
+
+    if (error != ERROR_DENIED || worker->catalog == NULL) {
+        return error;
+    }
+    if (txn == NULL) {
+        txn = &own;
+        catalog_read(worker->catalog, txn);
+    }
+    access_view_open(&view, worker, identity, txn);
+    if (owner_rights_exist(&view, action)) {
+        error = action == ACTION_AUDIT || catalog_level(txn) >= LEVEL_12
+                    ? OK
+                    : fail(why, ERROR_DENIED,
+                           "a node runs an older version, in which only administrators of the "
+                           "cluster change settings: ask one to upgrade that node");
+    }
+    if (txn == &own) {
+        catalog_read_end(txn);
+    }
+    return error;
+}
+
+static bool needs_directory(enum access access)
+{
+    return access == ACCESS_APPROVE || access == ACCESS_ADMIN || access == ACCESS_AUDIT ||
+           access == ACCESS_OWNER || access == ACCESS_REVIEW;
+}
+
 enum error access_decide(struct worker *worker, const struct identity *identity, enum access access,
                          struct bytes repository, struct reason *why)
 {
-    if (identity->is_offline &&
-        (access == ACCESS_APPROVE || access == ACCESS_ADMIN || access == ACCESS_AUDIT)) {
+    if (identity->is_offline && needs_directory(access)) {
         return fail(why, ERROR_UNAVAILABLE,
                     "your directory is not responding: until it responds, you can push and pull, "
                     "but you cannot approve or administer");
@@ -511,11 +523,13 @@ enum error access_decide(struct worker *worker, const struct identity *identity,
     case ACCESS_DELETE:
         return access_check_action(worker, identity, ACTION_DELETE, repository, why);
     case ACCESS_OWNER:
+        return check_on_pattern(worker, identity, ACTION_ADMIN, "administer the cluster", why);
     case ACCESS_REVIEW:
+        return check_on_pattern(worker, identity, ACTION_AUDIT, "read settings", why);
     case ACCESS_ADMIN:
         return check_on_cluster(worker, identity, ACTION_ADMIN, "administer the cluster", why);
     case ACCESS_AUDIT:
-        return check_on_cluster(worker, identity, ACTION_AUDIT, "read the audit trail", why);
+        return check_on_cluster(worker, identity, ACTION_AUDIT, "audit the cluster", why);
     case ACCESS_PEER:
         return identity->kind == IDENTITY_NODE
                    ? OK

@@ -98,6 +98,7 @@ static enum error read_pipeline(const json_t *document, struct pipeline **out, s
     struct buffer text;
     enum error error = form_check_gate_types(form_kind_find("pipeline"), document, why);
 
+    json_object_del(with_zones, "owner");
     error = error != OK ? error : zone_rules_add(with_zones, LEVEL_12, why);
     gate_urls_shorten(with_zones);
     buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "node/api/lint.h"
+#include "node/api/owned.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/removals.h"
 #include "node/api/setting.h"
@@ -107,6 +108,26 @@ static struct run *run_create(struct exchange *exchange, const struct api_operat
     return run;
 }
 
+/* --- owners ----------------------------------------------------------------------------------- */
+
+static bool has_owner(const struct api_operation *operation)
+{
+    return operation->owned != NULL ||
+           (operation->setting != NULL && operation->setting->owned != OWNED_NONE);
+}
+
+static enum error check_owner(struct api_call *call)
+{
+    const struct api_operation *operation = container_of(call, struct run, call)->operation;
+
+    if (operation->setting != NULL) {
+        return owned_check_put(call, operation->setting);
+    }
+    return (exchange_method(call->exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0
+               ? owned_check_read(call, operation->owned, call->name)
+               : owned_check_change(call, operation->owned, call->name);
+}
+
 /* --- repository patterns ---------------------------------------------------------------------- */
 
 /* Does the request replace a stored setting that could lose a restriction? */
@@ -115,14 +136,27 @@ static bool may_remove(const struct setting_handler *handler)
     return handler != NULL && removals_concern(handler->kind);
 }
 
+/* The setting that the request replaces, which the caller owns; NULL: there is none. */
+static json_t *find_stored(const struct api_call *call, const struct setting_handler *handler)
+{
+    json_t *all, *stored;
+
+    if (handler->find != NULL) {
+        return handler->find(call->txn, call->name);
+    }
+    all = handler->list(call->txn);
+    stored = json_deep_copy(setting_find(handler->kind, all, call->name, call->body));
+    json_decref(all);
+    return stored;
+}
+
 static enum error check_removals(struct api_call *call, const struct setting_handler *handler)
 {
-    json_t *all = handler->list(call->txn);
-    enum error error = removals_settle(handler->kind,
-                                       setting_find(handler->kind, all, call->name, call->body),
-                                       call->body, api_query(call, "unset"), call->why);
+    json_t *stored = find_stored(call, handler);
+    enum error error =
+        removals_settle(handler->kind, stored, call->body, api_query(call, "unset"), call->why);
 
-    json_decref(all);
+    json_decref(stored);
     return error;
 }
 
@@ -133,7 +167,7 @@ static enum error check_patterns(struct api_call *call)
     const char *kind = handler != NULL ? handler->kind->list : run->operation->patterns;
     const struct pattern_scope scope = {.txn = call->txn};
     enum error error = handler != NULL && may_remove(handler) ? check_removals(call, handler) : OK;
-    json_t *all;
+    json_t *stored;
 
     if (error != OK) {
         return error;
@@ -145,12 +179,10 @@ static enum error check_patterns(struct api_call *call)
     if (error == OK || handler == NULL) {
         return error;
     }
-    /* The list may be long, so it is only made when it can change the result. */
-    all = handler->list(call->txn);
-    error = setting_patterns_check(&scope, kind, call->body,
-                                   setting_find(handler->kind, all, call->name, call->body),
-                                   run->patterns, call->why);
-    json_decref(all);
+    /* This may list all settings, so it is only done when it can change the result. */
+    stored = find_stored(call, handler);
+    error = setting_patterns_check(&scope, kind, call->body, stored, run->patterns, call->why);
+    json_decref(stored);
     return error;
 }
 
@@ -328,6 +360,10 @@ static void answer(struct exchange *exchange)
     struct run *run = exchange_data(exchange);
 
     run->call.wait = NULL;
+    if (run->operation->change == NULL && has_owner(run->operation) &&
+        !take_step(run, check_owner)) {
+        return;
+    }
     if (run->operation->is_long) {
         exchange_open_view(exchange, long_view_start); /* None is open after a command. */
     } else if (run->operation->view == NULL || take_step(run, run->operation->view)) {
@@ -525,6 +561,10 @@ static void change(struct exchange *exchange)
     if (!settings_are_as_seen(run)) {
         return;
     }
+    exchange_forget_owners(exchange);
+    if (has_owner(run->operation) && run->call.result == NULL && !take_step(run, check_owner)) {
+        return;
+    }
     if ((run->operation->setting != NULL || run->operation->patterns != NULL) &&
         run->call.result == NULL && !take_step(run, check_patterns)) {
         return;
@@ -570,7 +610,8 @@ static void start(struct run *run)
     if (operation->change == NULL) {
         exchange_read_fresh(exchange, operation->is_local ? FRESH_LOCAL : FRESH_LATEST, answer);
     } else if (operation->reads_first || operation->retries || run->settings_seen != 0 ||
-               exchange_is_dry_run(exchange) || may_remove(run->operation->setting)) {
+               exchange_is_dry_run(exchange) || may_remove(operation->setting) ||
+               has_owner(operation)) {
         exchange_read_fresh(exchange, FRESH_LATEST, change);
     } else {
         change(exchange);

@@ -127,8 +127,12 @@ struct api_operation {
     /* Set this if the body is a setting (node/api/setting.h). Its repository patterns
      * (node/api/setting_patterns.h) are checked before the change, and a successful response
      * reports what they match. A dry run also lints the setting. The request cannot drop a
-     * restriction by the way (node/api/removals.h). */
+     * restriction by the way (node/api/removals.h). If the kind has owners, the caller must be
+     * allowed to change the setting, and the body may state its owner (node/api/owned.h). */
     const struct setting_handler *setting;
+    /* For any other route whose first parameter names a setting that may have an owner. A GET needs
+     * the right to read that setting, and any other method the right to change it. */
+    const struct setting_handler *owned;
     /* For any other body with repository patterns: its kind in node/api/setting_patterns.h. */
     const char *patterns;
 

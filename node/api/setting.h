@@ -15,7 +15,6 @@
  * `caisson apply` calls the same steps without an exchange (node/api/config/kinds.h). */
 struct setting_handler {
     const struct form_kind *kind;
-    enum owned_kind owned; /* OWNED_NONE: its settings have no owner. */
     /* All objects in the form of a PUT, without secrets, as a new list. */
     json_t *(*list)(struct catalog_txn *txn);
     /* Write the command that creates or changes an object; the call has its body and name.
@@ -32,6 +31,10 @@ struct setting_handler {
     /* For members that are secret in part: once put() has written its command, turn the object
      * into what answers may show. NULL: there are none. */
     void (*conceal)(struct catalog_txn *txn, struct bytes name, json_t *object);
+    enum owned_kind owned; /* OWNED_NONE: its settings have no owner. See node/api/owned.h. */
+    /* Only for kinds with owners: a new object as in list(), or NULL if there is none. Neither
+     * function adds the owner, and put() ignores it. */
+    json_t *(*find)(struct catalog_txn *txn, struct bytes name);
 };
 
 /* These return ERROR_INVALID with a sentence that begins with place, such as "the quota". */

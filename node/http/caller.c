@@ -23,6 +23,9 @@
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/command.h"
+#include "store/catalog/config/owners.h"
+#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/table.h"
 
@@ -175,8 +178,30 @@ static struct auth_context auth_context_of(const struct exchange *exchange)
     return auth;
 }
 
+/* A route that admits leads has two kinds of commands: delegated ones, and those that rely on admin
+ * on the cluster. The second kind always carries that right, so apply checks it. */
+static bool settle_delegation(struct exchange *exchange)
+{
+    const struct route *route = exchange->match.route;
+    struct catalog_txn txn;
+    bool is_delegated;
+
+    if (route == NULL || (route->access != ACCESS_OWNER && route->access != ACCESS_REVIEW)) {
+        return false;
+    }
+    catalog_read(exchange->worker->catalog, &txn);
+    is_delegated = !exchange_may_in(exchange, &txn, ACTION_ADMIN, BYTES_NONE);
+    if (is_delegated && catalog_level(&txn) < LEVEL_12) {
+        auth_context_add_right(&exchange->rights, ACTION_ADMIN, BYTES_NONE);
+        is_delegated = false;
+    }
+    catalog_read_end(&txn);
+    return is_delegated;
+}
+
 void exchange_issue_auth_context(struct exchange *exchange, struct buffer *out)
 {
+    bool is_delegated = settle_delegation(exchange);
     struct auth_context auth = auth_context_of(exchange);
     struct buffer names;
     bool is_whole;
@@ -184,13 +209,16 @@ void exchange_issue_auth_context(struct exchange *exchange, struct buffer *out)
     exchange->has_proposed = true;
     buffer_init(&names, AUTH_CONTEXT_NAMES_MAX);
     remote_names_pack(exchange, &names);
-    is_whole = buffer_status(&exchange->rights) == OK && buffer_status(&names) == OK;
+    is_whole = buffer_status(&exchange->rights) == OK && buffer_status(&names) == OK &&
+               buffer_status(&exchange->owners) == OK;
+    auth.owners = is_whole ? buffer_view(&exchange->owners) : BYTES_NONE;
+    auth.is_delegated = is_delegated;
     auth.names = is_whole ? buffer_view(&names) : BYTES_NONE;
     auth.settings_seen = exchange->settings_seen;
     /* An auth context that lacks some of the rights or names must not be used: it overflows. */
     buffer_init(out, is_whole ? AUTH_CONTEXT_SIZE_MAX : 1);
     if (auth.user.size > 0 || exchange->rights.size > 0 || names.size > 0 ||
-        auth.settings_seen != 0) {
+        auth.settings_seen != 0 || exchange->owners.size > 0 || is_delegated) {
         auth_context_pack(out, &auth);
     }
     buffer_release(&names);
@@ -199,6 +227,17 @@ void exchange_issue_auth_context(struct exchange *exchange, struct buffer *out)
 void exchange_expect_settings(struct exchange *exchange, uint64_t seen)
 {
     exchange->settings_seen = seen;
+}
+
+void exchange_state_owner(struct exchange *exchange, enum owned_kind kind, struct bytes name,
+                          struct bytes owner)
+{
+    owners_state(&exchange->owners, kind, name, owner);
+}
+
+void exchange_forget_owners(struct exchange *exchange)
+{
+    buffer_clear(&exchange->owners);
 }
 
 void exchange_write_credential(const struct exchange *exchange, struct buffer *out)

@@ -11,6 +11,7 @@
  * command (exchange_propose()), and fresh reads, whole answers, bodies of the API and events pass
  * exchange_confirm(). */
 
+enum owned_kind : uint8_t;
 struct exchange;
 struct identity;
 struct login_check;
@@ -44,6 +45,12 @@ bool exchange_is_confirmed(struct exchange *exchange);
 void exchange_issue_auth_context(struct exchange *exchange, struct buffer *out);
 /* From now on, auth contexts demand that no setting has changed after this index; 0: no more. */
 void exchange_expect_settings(struct exchange *exchange, uint64_t seen);
+/* Auth contexts state this owner of a setting (store/catalog/config/owners.h), until
+ * exchange_forget_owners(). The driver calls that before each change step. The cluster must have
+ * LEVEL_12: see owned_read_owner(). */
+void exchange_state_owner(struct exchange *exchange, enum owned_kind kind, struct bytes name,
+                          struct bytes owner);
+void exchange_forget_owners(struct exchange *exchange);
 /* The value of CREDENTIAL_HEADER. */
 void exchange_write_credential(const struct exchange *exchange, struct buffer *out);
 

@@ -64,6 +64,7 @@ struct exchange *exchange_create(struct connection *connection)
     identity_clear(&exchange->identity);
     list_init(&exchange->turn);
     buffer_init(&exchange->rights, AUTH_CONTEXT_RIGHTS_MAX);
+    buffer_init(&exchange->owners, AUTH_CONTEXT_OWNERS_MAX);
     hex_format(bytes_of(&id, sizeof id), exchange->request.id);
     buffer_init(&exchange->headers, RESPONSE_MAX);
     buffer_reserve(&exchange->headers, 500);
@@ -102,6 +103,7 @@ void exchange_release(struct exchange *exchange)
     free(exchange->dry_run_path);
     json_decref(exchange->preview);
     buffer_release(&exchange->rights);
+    buffer_release(&exchange->owners);
     buffer_release(&exchange->headers);
     buffer_release(&exchange->body);
     free(exchange);

@@ -192,6 +192,7 @@ struct exchange {
     struct buffer rights;         /* Those that were relied on; none for GET and HEAD. */
     bool is_admitted, has_proposed;
     uint64_t settings_seen; /* See exchange_expect_settings(). */
+    struct buffer owners;   /* See exchange_state_owner(). */
     /* The log index and time of the last check, or of the request's start. */
     uint64_t checked_index, checked_ms;
     struct access_refresh refresh;

@@ -342,8 +342,9 @@ static enum error group_delete(struct api_call *call)
     return error;
 }
 
-const struct setting_handler group_handler = {&form_kinds[KIND_GROUP], groups_export, group_put,
-                                              group_delete};
+const struct setting_handler group_handler = {
+    &form_kinds[KIND_GROUP], groups_export,     group_put, group_delete,
+    .owned = OWNED_GROUP,    .find = group_json};
 
 const struct route routes_groups[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_ADMIN, .view = groups_view,

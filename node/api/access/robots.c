@@ -87,6 +87,11 @@ static json_t *robots_export(struct catalog_txn *txn)
     return account_list(txn, true);
 }
 
+static json_t *robot_find(struct catalog_txn *txn, struct bytes name)
+{
+    return account_find(txn, name, true);
+}
+
 /* --- a new key -------------------------------------------------------------------------------- */
 
 /* The state of a request that makes one. */
@@ -216,8 +221,9 @@ static enum error robot_delete(struct api_call *call)
     return OK;
 }
 
-const struct setting_handler robot_handler = {&form_kinds[KIND_ROBOT], robots_export, robot_put,
-                                              robot_delete};
+const struct setting_handler robot_handler = {
+    &form_kinds[KIND_ROBOT], robots_export,     robot_put, robot_delete,
+    .owned = OWNED_ROBOT,    .find = robot_find};
 
 const struct route routes_robots[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots", ACCESS_ADMIN, .view = robots_view,

@@ -106,13 +106,19 @@ static json_t *users_export(struct catalog_txn *txn)
     return account_list(txn, false);
 }
 
-static json_t *user_find(struct catalog_txn *txn, struct bytes name)
+json_t *account_find(struct catalog_txn *txn, struct bytes name, bool wants_robot)
 {
     struct user_record user;
 
-    return name.size > 0 && catalog_user(txn, name, &user) == OK && !catalog_is_robot(txn, name)
+    return name.size > 0 && catalog_user(txn, name, &user) == OK &&
+                   catalog_is_robot(txn, name) == wants_robot
                ? user_json(&user)
                : NULL;
+}
+
+static json_t *user_find(struct catalog_txn *txn, struct bytes name)
+{
+    return account_find(txn, name, false);
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */

@@ -1,6 +1,7 @@
 #ifndef NODE_API_ACCESS_USERS_H
 #define NODE_API_ACCESS_USERS_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/route.h"
 
@@ -33,6 +34,8 @@ struct user_record;
 bool account_is_listed(struct catalog_txn *txn, const struct user_record *user);
 /* The users or the robots that are settings. */
 json_t *account_list(struct catalog_txn *txn, bool wants_robots);
+/* One of them as a new object, even if it is not listed. NULL: there is none. */
+json_t *account_find(struct catalog_txn *txn, struct bytes name, bool wants_robot);
 /* user_put() for either kind. is_robot only matters for files, which must not confuse the two. */
 enum error account_put(struct api_call *call, bool is_robot);
 

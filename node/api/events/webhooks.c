@@ -124,6 +124,13 @@ static json_t *webhooks_export(struct catalog_txn *txn)
     return list;
 }
 
+static json_t *find_settings(struct catalog_txn *txn, struct bytes name)
+{
+    struct webhook_record record;
+
+    return catalog_webhook(txn, name, &record) == OK ? named_settings(&record) : NULL;
+}
+
 /* --- hidden URLs ------------------------------------------------------------------------------ */
 
 static bool is_hidden(struct bytes url)
@@ -335,9 +342,9 @@ static enum error webhook_resend(struct api_call *call)
     return error;
 }
 
-const struct setting_handler webhook_handler = {&form_kinds[KIND_WEBHOOK], webhooks_export,
-                                                webhook_put, webhook_delete,
-                                                .conceal = webhook_conceal};
+const struct setting_handler webhook_handler = {
+    &form_kinds[KIND_WEBHOOK],  webhooks_export,        webhook_put,          webhook_delete,
+    .conceal = webhook_conceal, .owned = OWNED_WEBHOOK, .find = find_settings};
 
 const struct route routes_webhooks[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/webhooks", ACCESS_ADMIN, .view = webhook_list, .is_long = true),

@@ -30,6 +30,8 @@
                  __VA_ARGS__}
 #define PERSON  {"person", FORM_TEXT, "The user who is responsible for this account; kept if "     \
                  "omitted", .usual = "\"\"", EXPLICIT, KEPT}
+#define OWNER   {"owner", FORM_TEXT, "The team that manages it, as a pattern: */shop/**; kept if "  \
+                 "omitted", .usual = "\"\"", EXPLICIT, KEPT}
 #define CA(o)   {"ca", FORM_TEXT, "The CA certificate that verifies the server, in PEM format",    \
                  EXPLICIT, ELSE_ALL, .option = (o)},                                               \
                 {"ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file",    \
@@ -93,7 +95,7 @@ static const struct form_field issuer[] = {
 static const struct form_field user[] = {NAME, PERSON, GRANTS, DENY(), {}};
 
 static const struct form_field robot[] = {
-    NAME, PERSON, GRANTS, DENY(.reach = FORM_REACH_FILES), {},
+    NAME, OWNER, PERSON, GRANTS, DENY(.reach = FORM_REACH_FILES), {},
 };
 
 static const struct form_field user_link[] = {
@@ -126,6 +128,7 @@ static const struct form_field trust[] = {
 
 static const struct form_field group[] = {
     NAME,
+    OWNER,
     {"members", FORM_TEXTS, "Users, robots and group:NAME", NO_ITEMS, EXPLICIT, SAFE, RESET},
     {"outside", FORM_ANY, "Directory and issuer groups whose users are members", NO_ITEMS, EXPLICIT,
      SAFE, RESET},
@@ -315,6 +318,7 @@ static const struct form_field retention_keep[] = {
 
 static const struct form_field retention[] = {
     {"name", FORM_TEXT, "Its name", .api = "retention"},
+    OWNER,
     {"repositories", FORM_TEXTS, "Repository patterns: dev/**", SAFE,
      GLOBS("retention rule", FORM_PROTECTS)},
     {"tags", FORM_TEXTS, "Tag patterns: pr-*", .usual = "[\"*\"]", ELSE_ALL},
@@ -349,6 +353,7 @@ static const struct form_field scanner[] = {
 
 static const struct form_field exception[] = {
     NAME,
+    OWNER,
     {"vulnerability", FORM_TEXT, "The id of the accepted vulnerability: CVE-2026-1111"},
     {"repositories", FORM_TEXT, "A pattern of the repositories that images are promoted to",
      GLOBS("exception")},
@@ -365,6 +370,7 @@ static const struct form_field exception[] = {
 
 static const struct form_field webhook[] = {
     NAME,
+    OWNER,
     {"url", FORM_TEXT, "The receiver's URL; an export shows only its host", HARMLESS},
     {"url_secret", FORM_TEXT, "A file in the nodes' webhook_secrets with the URL, instead of url",
      HARMLESS},

@@ -364,6 +364,9 @@ static const struct form_field witness[] = {
 
 const struct form_field form_pipeline_fields[] = {
     {"name", FORM_TEXT, "Its name", .api = "pipeline"},
+    /* It is stored beside the document, so it changes no revision. */
+    {"owner", FORM_TEXT, "The team that manages it, as a pattern: */shop/**; kept if omitted",
+     .usual = "\"\"", EXPLICIT, .absent = FORM_ABSENT_KEPT},
     {"groups", FORM_ANY, "Lists of users, by name", EXPLICIT, .read = read_groups},
     {"changes", FORM_OBJECT, "Who must approve changes of this document", changes},
     {"forward_only", FORM_BOOL,

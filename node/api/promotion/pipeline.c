@@ -157,8 +157,10 @@ static enum error write_document(const struct api_call *call, struct buffer *out
     json_t *copy = json_deep_copy(call->body), *stored = stored_document(call->txn, call->name),
            *document;
     struct reason *why = call->why;
-    enum error error = form_read(form_kind_find("pipeline"), copy, &document, why);
+    enum error error;
 
+    json_object_del(copy, "owner"); /* It is stored beside the document. */
+    error = form_read(form_kind_find("pipeline"), copy, &document, why);
     json_decref(copy);
     error = error != OK ? error : form_check_gate_types(form_kind_find("pipeline"), document, why);
     error = error != OK ? error : zone_rules_add(document, catalog_level(call->txn), why);
@@ -327,22 +329,32 @@ enum error pipeline_delete(struct api_call *call)
 
 /* --- files of settings ------------------------------------------------------------------------ */
 
+static json_t *exported_document(const struct policy_record *policy)
+{
+    json_t *document = view_document(policy->document, false);
+
+    if (json_is_object(document) && json_object_get(document, "pipeline") == NULL) {
+        json_object_set_new(document, "pipeline", json_of_text(policy->name));
+    }
+    return document;
+}
+
 static json_t *pipelines_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct policy_record policy;
 
     POLICY_FOR_EACH (policy, txn) {
-        json_t *document = view_document(policy.document, false);
-
-        if (json_is_object(document) && json_object_get(document, "pipeline") == NULL) {
-            json_object_set_new(document, "pipeline", json_of_text(policy.name));
-        }
-        if (document != NULL) {
-            json_array_append_new(list, document);
-        }
+        json_array_append_new(list, exported_document(&policy));
     }
     return list;
+}
+
+static json_t *pipeline_find(struct catalog_txn *txn, struct bytes name)
+{
+    struct policy_record policy;
+
+    return policy_find(txn, name, &policy) == OK ? exported_document(&policy) : NULL;
 }
 
 static void pipeline_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
@@ -353,5 +365,6 @@ static void pipeline_conceal(struct catalog_txn *txn, struct bytes name, json_t 
     json_decref(stored);
 }
 
-const struct setting_handler pipeline_handler = {&form_kinds[KIND_PIPELINE], pipelines_export,
-                                                 pipeline_put, .conceal = pipeline_conceal};
+const struct setting_handler pipeline_handler = {
+    &form_kinds[KIND_PIPELINE],  pipelines_export,        pipeline_put,
+    .conceal = pipeline_conceal, .owned = OWNED_PIPELINE, .find = pipeline_find};

@@ -70,24 +70,36 @@ static enum error rule_list(struct api_call *call)
 }
 
 /* With each time in one unit, as in other files. */
+static json_t *exported_rule_json(const struct retention_rule *rule)
+{
+    json_t *object = rule_json(rule), *keep = json_object_get(object, "keep");
+
+    remote_put_time(object, "undo", rule->undo_ms);
+    if (rule->within_ms > 0) {
+        remote_put_time(keep, "within", rule->within_ms);
+    }
+    if (rule->pulled_ms > 0) {
+        remote_put_time(keep, "pulled", rule->pulled_ms);
+    }
+    return object;
+}
+
 static json_t *retention_rules_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct retention_rule rule;
 
     RETENTION_RULE_FOR_EACH (rule, txn) {
-        json_t *object = rule_json(&rule), *keep = json_object_get(object, "keep");
-
-        remote_put_time(object, "undo", rule.undo_ms);
-        if (rule.within_ms > 0) {
-            remote_put_time(keep, "within", rule.within_ms);
-        }
-        if (rule.pulled_ms > 0) {
-            remote_put_time(keep, "pulled", rule.pulled_ms);
-        }
-        json_array_append_new(list, object);
+        json_array_append_new(list, exported_rule_json(&rule));
     }
     return list;
+}
+
+static json_t *retention_rule_find(struct catalog_txn *txn, struct bytes name)
+{
+    struct retention_rule rule;
+
+    return catalog_retention_rule(txn, name, &rule) == OK ? exported_rule_json(&rule) : NULL;
 }
 
 /* After a typing error, the user would believe that the rule applies to the stage. */
@@ -512,7 +524,8 @@ static void explain_start(struct api_call *call)
 }
 
 const struct setting_handler retention_handler = {
-    &form_kinds[KIND_RETENTION], retention_rules_export, retention_rule_put, retention_rule_delete};
+    &form_kinds[KIND_RETENTION], retention_rules_export,   retention_rule_put,
+    retention_rule_delete,       .owned = OWNED_RETENTION, .find = retention_rule_find};
 
 const struct route routes_retention[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/retention", ACCESS_ADMIN, .view = rule_list),

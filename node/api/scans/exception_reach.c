@@ -39,10 +39,13 @@ json_t *exception_gated_patterns(struct catalog_txn *txn, const json_t *files)
     }
     json_array_foreach(json_object_get(files, "pipelines"), i, document)
     {
+        json_t *plain = json_copy(document);
         struct buffer text;
 
+        json_object_del(plain, "owner");
         buffer_init(&text, (size_t)PIPELINE_SIZE_MAX);
-        json_write(&text, document);
+        json_write(&text, plain);
+        json_decref(plain);
         if (buffer_status(&text) == OK &&
             pipeline_parse(buffer_view(&text), json_member_bytes(document, "pipeline"), &pipeline,
                            &why) == OK) {

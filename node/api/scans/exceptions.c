@@ -64,6 +64,13 @@ static json_t *exceptions_export(struct catalog_txn *txn)
     return list;
 }
 
+static json_t *exception_find(struct catalog_txn *txn, struct bytes name)
+{
+    struct exception_record exception;
+
+    return catalog_exception(txn, name, &exception) == OK ? named_settings(&exception) : NULL;
+}
+
 void exception_describe_pending(struct catalog_txn *txn, struct bytes body, json_t *object)
 {
     struct outcome outcome = {.error = OK};
@@ -305,8 +312,9 @@ static enum error exception_delete(struct api_call *call)
     return OK;
 }
 
-const struct setting_handler exception_handler = {&form_kinds[KIND_EXCEPTION], exceptions_export,
-                                                  exception_put, exception_delete};
+const struct setting_handler exception_handler = {
+    &form_kinds[KIND_EXCEPTION], exceptions_export,     exception_put, exception_delete,
+    .owned = OWNED_EXCEPTION,    .find = exception_find};
 
 const struct route routes_exceptions[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/exceptions", ACCESS_LOGIN, .view = exception_list,
