@@ -6,6 +6,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/output.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "node/access/bindings.h"
@@ -211,4 +212,20 @@ void cli_cell_valid(struct cli_table *table, const json_t *key)
     cli_table_cell(table, "%s%s", is_valid ? "yes" : "no",
                    is_valid && json_is_true(json_object_get(key, "ends_soon")) ? ", ends soon"
                                                                                : "");
+}
+
+void cli_cell_last_use(struct cli_table *table, const json_t *object)
+{
+    const json_t *last = json_object_get(object, "last_used");
+    uint64_t since_ms = cli_time_of(json_object_get(object, "unused_since"));
+
+    if (last == NULL) {
+        cli_table_cell(table, "unknown");
+    } else if (!json_is_null(last)) {
+        cli_cell_time(table, last);
+    } else if (since_ms != 0) {
+        cli_table_cell(table, "not since %s", CLI_TIME(since_ms));
+    } else {
+        cli_table_cell(table, "never");
+    }
 }

@@ -32,5 +32,7 @@ void cli_grant_cells(struct cli_table *table, const char *prefix, const json_t *
 void cli_cell_person(struct cli_table *table, const json_t *account);
 /* One cell: whether a key is valid, and whether it ends soon. */
 void cli_cell_valid(struct cli_table *table, const json_t *key);
+/* One cell: when an account or key was last used. */
+void cli_cell_last_use(struct cli_table *table, const json_t *object);
 
 #endif

@@ -62,6 +62,7 @@ static void print_robot(const json_t *robot)
     static const struct cli_column fields[] = {
         {"Robot", "name"},
         {"Person", NULL, cli_cell_person},
+        {"Last used", NULL, cli_cell_last_use},
         {"Grants", "bindings", cli_cell_grants, .blank = "none"},
         {"Refusals", "deny", cli_cell_grants},
         {"Inherited grants", "grants", cli_cell_grants, "inherited"},
@@ -73,6 +74,7 @@ static void print_robot(const json_t *robot)
         {"CREATED", "made", cli_cell_time},
         {"EXPIRES", "expires", cli_cell_time},
         {"VALID", NULL, cli_cell_valid},
+        {"LAST USED", NULL, cli_cell_last_use},
         {},
     };
 
@@ -171,7 +173,8 @@ static int run_rotate(const struct cli_args *args)
 
 static void print_robots(const json_t *reply)
 {
-    const char *const headings[] = {"ROBOT", "PERSON", "KEY", "CREATED", "EXPIRES", "VALID"};
+    const char *const headings[] = {"ROBOT",   "PERSON", "KEY",      "CREATED",
+                                    "EXPIRES", "VALID",  "LAST USED"};
     struct cli_table table;
     json_t *robot, *key;
     size_t i, k;
@@ -179,7 +182,7 @@ static void print_robots(const json_t *reply)
     if (cli_print_only_names(json_object_get(reply, "robots"))) {
         return;
     }
-    cli_table_init(&table, 6, headings);
+    cli_table_init(&table, 7, headings);
     json_array_foreach(json_object_get(reply, "robots"), i, robot)
     {
         json_array_foreach(json_object_get(robot, "keys"), k, key)
@@ -190,6 +193,7 @@ static void print_robots(const json_t *reply)
             cli_cell_time(&table, json_object_get(key, "made"));
             cli_cell_time(&table, json_object_get(key, "expires"));
             cli_cell_valid(&table, key);
+            cli_cell_last_use(&table, key);
         }
     }
     cli_table_print(&table);

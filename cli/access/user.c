@@ -122,6 +122,7 @@ static void print_user(const json_t *user)
         {"Person", "person"},
         {"Linked to", "sources", cli_cell_list},
         {"Disabled", "disabled", disabled_cell},
+        {"Last used", NULL, cli_cell_last_use},
         {"Groups", "groups", cli_cell_list},
         {"Grants", "bindings", cli_cell_grants, .blank = "none"},
         {"Refusals", "deny", cli_cell_grants},
@@ -291,6 +292,7 @@ static void grant_rows(struct cli_table *table, const json_t *user, const json_t
         cli_grant_cells(table, prefix, grant);
         cli_cell_person(table, user);
         cli_table_cell(table, "%s", cli_text_or(grant, "through", "-"));
+        cli_cell_last_use(table, user);
     }
 }
 
@@ -307,6 +309,7 @@ static void user_rows(struct cli_table *table, const json_t *user)
         cli_table_cell(table, "-");
         cli_cell_person(table, user);
         cli_table_cell(table, "-");
+        cli_cell_last_use(table, user);
         return;
     }
     grant_rows(table, user, own, "");
@@ -317,7 +320,8 @@ static void user_rows(struct cli_table *table, const json_t *user)
 
 static void print_users(const json_t *reply)
 {
-    static const char *const headings[] = {"USER", "MAY", "WHERE", "PERSON", "THROUGH"};
+    static const char *const headings[] = {"USER",   "MAY",     "WHERE",
+                                           "PERSON", "THROUGH", "LAST USED"};
     struct cli_table table;
     json_t *user;
     size_t i;
@@ -325,7 +329,7 @@ static void print_users(const json_t *reply)
     if (cli_print_only_names(json_object_get(reply, "users"))) {
         return;
     }
-    cli_table_init(&table, 5, headings);
+    cli_table_init(&table, 6, headings);
     json_array_foreach(json_object_get(reply, "users"), i, user)
     {
         user_rows(&table, user);

@@ -73,9 +73,9 @@ static const struct cli_id_kind key_ids = {"key", "key list", "name"};
 
 #define COLUMNS                                                                                    \
     {"KEY", "name", .absent = "?"}, {"CREATED", "made", cli_cell_time},                            \
-        {"EXPIRES", "expires", cli_cell_time},                                                     \
+        {"EXPIRES", "expires", cli_cell_time}, {"VALID", NULL, cli_cell_valid},                    \
     {                                                                                              \
-        "VALID", NULL, cli_cell_valid                                                              \
+        "LAST USED", NULL, cli_cell_last_use                                                       \
     }
 
 static void print_keys(const json_t *body)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "node/access/activity.h"
 #include "node/access/logins.h"
 #include "node/access/provider_failures.h"
 #include "node/access/refusals.h"
@@ -23,6 +24,7 @@
 struct access_cache {
     uv_mutex_t lock; /* Protects everything below. */
     enum open_access open;
+    struct activity *activity;
     struct logins *logins;
     struct provider_failures *provider_failures;
     struct refusals *refusals;
@@ -38,6 +40,7 @@ struct access_cache *access_cache_open(enum open_access open)
 
     CHECK(uv_mutex_init(&cache->lock) == 0);
     cache->open = open;
+    cache->activity = activity_open();
     cache->logins = logins_open();
     cache->provider_failures = provider_failures_open();
     cache->refusals = refusals_open();
@@ -49,6 +52,11 @@ struct access_cache *access_cache_open(enum open_access open)
 enum open_access access_openness(const struct access_cache *cache)
 {
     return cache->open;
+}
+
+struct activity *access_activity(struct access_cache *cache)
+{
+    return cache->activity;
 }
 
 struct logins *access_logins(struct access_cache *cache)
@@ -79,6 +87,7 @@ struct signature_cache *access_signature_cache(struct access_cache *cache)
 void access_cache_close(struct access_cache *cache)
 {
     PRE(cache->n_refreshing == 0);
+    activity_close(cache->activity);
     logins_close(cache->logins);
     provider_failures_close(cache->provider_failures);
     refusals_close(cache->refusals);

@@ -38,6 +38,8 @@ struct wanted;
 struct wanted *access_wanted(struct access_cache *cache);
 struct signature_cache;
 struct signature_cache *access_signature_cache(struct access_cache *cache);
+struct activity;
+struct activity *access_activity(struct access_cache *cache);
 struct logins *access_logins(struct access_cache *cache); /* Borrowed. */
 /* Call this only when no check is in progress. */
 void access_cache_close(struct access_cache *cache);

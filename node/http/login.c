@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "node/access/access.h"
+#include "node/access/activity.h"
 #include "node/access/credentials.h"
 #include "node/access/decision.h"
 #include "node/access/known_login.h"
@@ -235,6 +236,7 @@ void exchange_log_in_as(struct exchange *exchange, struct bytes user, uint64_t r
     exchange->credential = (struct credential){.revision = revision};
     json_decref(exchange->job); /* From a certificate: another user logs in on its connection. */
     exchange->job = NULL;
+    activity_note_use(exchange->worker, USED_ACCOUNT, user);
 }
 
 /* hash: of the client's key. */
@@ -269,6 +271,12 @@ static void keep_login(struct exchange *exchange, const struct login_check *chec
     }
 }
 
+/* For a check that was refused. A node that is behind may not know the right password. */
+static bool is_wrong_password(const struct exchange *exchange, const struct login_check *check)
+{
+    return !check->is_key && !check->is_token && !check->must_change && !is_behind(exchange);
+}
+
 static void check_end(struct login_check *check, enum error error)
 {
     struct exchange *exchange = check->data;
@@ -287,8 +295,14 @@ static void check_end(struct login_check *check, enum error error)
         if (check->is_key || check->is_token) { /* Nothing created with it may outlast it. */
             use_key(exchange, check->key, check->is_key && check->is_limited);
         }
+        if (check->is_key) {
+            activity_note_use(exchange->worker, USED_KEY, exchange_login_key(exchange));
+        }
         exchange->job = check->job;
         keep_login(exchange, check);
+    } else if (error == ERROR_UNAUTHORIZED && is_wrong_password(exchange, check)) {
+        activity_note_wrong_password(exchange->worker, check->credentials.user,
+                                     exchange->request.address);
     }
     credentials_release(&check->credentials);
     memory_wipe(check, sizeof *check);
@@ -498,6 +512,7 @@ static bool log_in_again(struct exchange *exchange, struct bytes header)
     exchange->credential = login->credential;
     if (login->is_key) {
         use_key(exchange, login->key_hash, login->is_limited);
+        activity_note_use(exchange->worker, USED_KEY, exchange_login_key(exchange));
     }
     exchange->identity.txn = &txn;
     error = decide(exchange, &why);

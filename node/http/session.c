@@ -2,11 +2,13 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/access/activity.h"
 #include "node/access/session.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/cookie.h"
 #include "node/http/exchange.h"
+#include "node/http/private.h"
 #include "node/http/response.h"
 
 #define COOKIE "caisson"
@@ -48,7 +50,8 @@ static enum error write_cookie(struct exchange *exchange, struct session_login *
     return error;
 }
 
-bool session_start(struct exchange *exchange, struct bytes user, struct session_login *out)
+bool session_start(struct exchange *exchange, struct bytes user, enum login_event how,
+                   struct session_login *out)
 {
     enum error error;
 
@@ -63,8 +66,10 @@ bool session_start(struct exchange *exchange, struct bytes user, struct session_
     error = write_cookie(exchange, out);
     if (error != OK) {
         exchange_fail(exchange, error, NULL);
+        return false;
     }
-    return error == OK;
+    activity_note_login(exchange_worker(exchange), how, user, exchange->request.address);
+    return true;
 }
 
 void session_renew(struct exchange *exchange, struct session_login *session)

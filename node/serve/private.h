@@ -83,6 +83,7 @@ struct node {
     struct log_time log_time;
     struct promoter *promoter;
     struct stage_verifier *verifier;
+    struct activity_job *activity_job;
     struct mirrors *mirrors; /* node/remotes/mirrors/mirrors.h */
     struct acme *acme;       /* node/cluster/acme/acme.h */
     struct worker *workers;

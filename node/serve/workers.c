@@ -7,6 +7,7 @@
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "node/access/access.h"
+#include "node/access/activity_job.h"
 #include "node/access/directory/directories.h"
 #include "node/access/directory_failures.h"
 #include "node/access/directory_login.h"
@@ -162,6 +163,7 @@ static void open_tasks(struct node *node)
     node->upkeep.sender = event_sender_open(&node->workers[0]);
     node->upkeep.scans = scan_queue_open(&node->workers[0]);
     node->upkeep.reporter = reporter_open(&node->workers[0], node->n_workers);
+    node->activity_job = activity_job_open(&node->workers[0]);
     node->mirrors = mirrors_open(&node->workers[0]);
     node->acme = acme_open(&node->workers[0]);
     issuers_watch_start(node->issuers, &node->workers[0]);
@@ -350,6 +352,7 @@ static void forget_repair(struct content *first, void (*closed_cb)(void *data), 
     X(health_reporter_close, upkeep.health_reporter)                                               \
     X(readiness_close, upkeep.readiness)                                                           \
     X(site_link_close, site_link)                                                                  \
+    X(activity_job_close, activity_job)                                                            \
     X(remotes_close, remotes)                                                                      \
     X(downloads_close, from_holders)                                                               \
     X(cold_close, cold)                                                                            \

@@ -63,7 +63,7 @@ void changes_note(struct changes *changes, enum table table, struct bytes key)
     if (table == TABLE_COMMANDS || table == TABLE_COMMAND_ORDER || table == TABLE_META ||
         table == TABLE_PULLS || table == TABLE_PULL_ORDER || table == TABLE_TAG_ORDER ||
         table == TABLE_REPOSITORY_ORDER || table == TABLE_CACHE_ORDER ||
-        table == TABLE_STATISTICS) {
+        table == TABLE_STATISTICS || table == TABLE_LAST_USES) {
         return;
     }
     if (table == TABLE_EVENTS) {

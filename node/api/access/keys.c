@@ -19,6 +19,7 @@
 #include "node/http/response.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/keys.h"
+#include "store/catalog/access/last_uses.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/level.h"
@@ -45,6 +46,7 @@ static json_t *key_json(struct catalog_txn *txn, const struct login_key *key, ui
     if (key->limits.size > 0) {
         json_object_set_new(object, "limits", grants_json(key->limits, 0));
     }
+    last_use_show(object, txn, USED_KEY, key->hash);
     return object;
 }
 

@@ -81,7 +81,7 @@ static void logged_in(struct exchange *exchange)
 
     if (error != OK) {
         exchange_fail(exchange, error, &why);
-    } else if (session_start(exchange, exchange_actor(exchange), &session)) {
+    } else if (session_start(exchange, exchange_actor(exchange), LOGIN_BY_PASSWORD, &session)) {
         catalog_read(exchange_worker(exchange)->catalog, &txn);
         person = person_json(exchange, &txn, &session);
         catalog_read_end(&txn);

@@ -296,7 +296,8 @@ static void finish(struct sign_on *login)
     cookie_set(login->exchange, COOKIE, BYTES_NONE, false, 0);
     if (json_object_get(login->note, "port") != NULL) {
         send_to_program(login);
-    } else if (session_start(login->exchange, bytes_of_string(login->user), &session)) {
+    } else if (session_start(login->exchange, bytes_of_string(login->user), LOGIN_BY_SIGN_ON,
+                             &session)) {
         redirect(login, "/");
     } else {
         sign_on_end(login);

@@ -28,7 +28,7 @@ static bool is_tagged_by_client(const struct event_record *event)
 /* A node that joins has an address, too, and may do so by itself. */
 static bool is_by_client(const struct audit_record *record)
 {
-    static const char *const periodic[] = {"backup.", "drill.", "lease", NULL};
+    static const char *const periodic[] = {"backup.", "drill.", "lease", "login.", NULL};
 
     if (starts_with_any(record->kind, periodic) || bytes_equal_string(record->actor, "join") ||
         bytes_ends_with(record->actor, BYTES_LITERAL("/join-secret"))) {

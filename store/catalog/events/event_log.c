@@ -107,8 +107,10 @@ bool event_log_next(struct table_cursor *cursor, struct event_record *out)
 
 bool event_log_takes(const char *action)
 {
-    /* A tag that goes has an event of its own. */
-    return strcmp(action, "tag.removed") != 0 && strcmp(action, "images.evicted") != 0;
+    /* A tag that goes has an event of its own. Logins change nothing, and strangers can cause their
+     * records. */
+    return strcmp(action, "tag.removed") != 0 && strcmp(action, "images.evicted") != 0 &&
+           !bytes_starts_with(bytes_of_string(action), BYTES_LITERAL("login."));
 }
 
 /* Releases record. */

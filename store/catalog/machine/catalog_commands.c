@@ -1,3 +1,5 @@
+#include "store/catalog/access/last_uses.h"
+#include "store/catalog/access/login_trail.h"
 #include "store/catalog/access/metrics_robots.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/cached/public_commands.h"
@@ -33,6 +35,8 @@ const struct command_row catalog_commands[] = {
     {COMMAND_USER_DELETE, "user.delete", apply_user_delete},
     {COMMAND_USER_IMPORT, "user.import", apply_user_import, LEVEL_3},
     {COMMAND_USER_REHASH, "user.rehash", apply_user_rehash, LEVEL_3},
+    {COMMAND_ACCOUNTS_USED, "accounts.used", apply_accounts_used, LEVEL_12},
+    {COMMAND_LOGINS_NOTE, "logins.note", apply_logins_note, LEVEL_12},
     {COMMAND_USER_REINSTATE, "user.reinstate", apply_user_reinstate, LEVEL_12},
     {COMMAND_ROBOT_PUT, "robot.put", apply_robot_put, LEVEL_3, .upgrade = metrics_robots_mark},
     {COMMAND_ROBOT_ROTATE, "robot.rotate", apply_robot_rotate, LEVEL_3},
