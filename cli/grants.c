@@ -207,11 +207,13 @@ void cli_cell_person(struct cli_table *table, const json_t *account)
 
 void cli_cell_valid(struct cli_table *table, const json_t *key)
 {
-    bool is_valid = json_is_true(json_object_get(key, "valid"));
-
-    cli_table_cell(table, "%s%s", is_valid ? "yes" : "no",
-                   is_valid && json_is_true(json_object_get(key, "ends_soon")) ? ", ends soon"
-                                                                               : "");
+    if (!json_is_true(json_object_get(key, "valid"))) {
+        cli_table_cell(table, "no");
+        return;
+    }
+    cli_table_cell(table, "%s%s",
+                   json_is_true(json_object_get(key, "pull_only")) ? "pull only" : "yes",
+                   json_is_true(json_object_get(key, "ends_soon")) ? ", ends soon" : "");
 }
 
 void cli_cell_last_use(struct cli_table *table, const json_t *object)

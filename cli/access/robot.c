@@ -75,6 +75,7 @@ static void print_robot(const json_t *robot)
         {"EXPIRES", "expires", cli_cell_time},
         {"VALID", NULL, cli_cell_valid},
         {"LAST USED", NULL, cli_cell_last_use},
+        {"RECEIVED BY", "receiver"},
         {},
     };
 
@@ -95,7 +96,8 @@ static const char create_usage[] =
     "                           that the robot pushed; robots never approve\n"
     "  --grant ACTIONS:PATTERN  grant permissions to the robot; see\n"
     "                           `caisson help user create`\n"
-    "  --for DURATION           how long the key is valid; default: 90d\n"
+    "  --for DURATION           how long the key is valid; default: 90d, which is\n"
+    "                           the most for a team's lead\n"
     "\n"
     "Prints the key, which is shown only once. Clients log in with the robot's name\n"
     "and this key.\n"
@@ -145,10 +147,13 @@ static const char rotate_usage[] =
     "  --overlap DURATION  how long the old key remains valid; 0 revokes it\n"
     "                      immediately; default: 24h\n"
     "  --for DURATION      how long the new key is valid; default: as long as the old\n"
-    "                      key\n"
+    "                      key; for a team's lead at most 90d\n"
     "\n"
     "Prints a new key for the robot. The old key keeps working for a while, so that\n"
     "you have time to replace it.\n"
+    "\n"
+    "A lead who receives a key cannot approve what is pushed or requested with it.\n"
+    "If that lead leaves the team, the key can only pull, and must be replaced.\n"
     "\n"
     "Example:\n"
     "  caisson robot rotate ci --overlap 2h\n";

@@ -12,6 +12,7 @@
 #include "promotion/holds/holds.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/key_holders.h"
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/pattern_rights.h"
 #include "store/catalog/access/rights.h"
@@ -56,7 +57,8 @@ static bool is_granted(struct decision *decision)
            (rights_settle(rights_of(decision)) & decision->action) != 0;
 }
 
-bool access_key_limits(const struct access_view *view, struct bytes *limits)
+/* action: what the limits are needed for; 0: anything. */
+static bool find_limits(const struct access_view *view, unsigned action, struct bytes *limits)
 {
     struct login_key key;
 
@@ -68,7 +70,16 @@ bool access_key_limits(const struct access_view *view, struct bytes *limits)
         return true;
     }
     *limits = key.limits;
-    return key.limits.size > 0;
+    /* A demoted key still pulls, so a pull need not read the receiver's groups. */
+    if (key.may_be_limited && (action & ACTION_PULL) == 0 && key_is_demoted(view->txn, key.hash)) {
+        *limits = demoted_key_limits();
+    }
+    return limits->size > 0;
+}
+
+bool access_key_limits(const struct access_view *view, struct bytes *limits)
+{
+    return find_limits(view, 0, limits);
 }
 
 bool access_key_allows(const struct access_view *view, unsigned action, struct bytes repository)
@@ -76,7 +87,7 @@ bool access_key_allows(const struct access_view *view, unsigned action, struct b
     struct rights rights = {.allowed = 0};
     struct bytes limits;
 
-    if (!access_key_limits(view, &limits)) {
+    if (!find_limits(view, action, &limits)) {
         return true;
     }
     rights_add(&rights, limits, repository);
@@ -380,8 +391,6 @@ bool access_depends_on_upstream(struct worker *worker, const struct identity *id
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-#define LIMIT_NOTE ", but this key is limited to fewer permissions"
-
 static enum error refuse(const struct identity *identity, const char *what, struct reason *why)
 {
     if (identity->kind == IDENTITY_ANONYMOUS) {
@@ -402,10 +411,37 @@ static const char *verb_of(unsigned action)
                                       : "push to";
 }
 
-static bool is_refused_by_key(enum decision_step step, const struct identity *identity,
-                              unsigned action, struct bytes repository)
+static bool has_demoted_key(struct worker *worker, const struct identity *identity)
 {
-    return step == STEP_SCOPE && scope_covers(identity->scope, action, repository);
+    struct catalog_txn txn;
+    bool is_demoted;
+
+    if (identity->key == NULL) {
+        return false;
+    }
+    if (identity->txn != NULL) {
+        return key_is_demoted(identity->txn, bytes_of(identity->key, KEY_HASH_SIZE));
+    }
+    catalog_read(worker->catalog, &txn);
+    is_demoted = key_is_demoted(&txn, bytes_of(identity->key, KEY_HASH_SIZE));
+    catalog_read_end(&txn);
+    return is_demoted;
+}
+
+/* As access_limit_note(), for a decision that ended at this step. */
+static const char *note_of(struct worker *worker, const struct identity *identity,
+                           enum decision_step step, unsigned action, struct bytes repository)
+{
+    if (step != STEP_SCOPE) {
+        return "";
+    }
+    /* Another token would not help either, so the client must not be told to get one. */
+    if ((action & ACTION_PULL) == 0 && has_demoted_key(worker, identity)) {
+        return ", but " KEY_DEMOTED_TEXT;
+    }
+    return scope_covers(identity->scope, action, repository)
+               ? ", but this key is limited to fewer permissions"
+               : "";
 }
 
 const char *access_limit_note(struct worker *worker, const struct identity *identity,
@@ -413,22 +449,23 @@ const char *access_limit_note(struct worker *worker, const struct identity *iden
 {
     enum decision_step step = decide(worker, identity, action, repository, STEP_GRANTS);
 
-    return is_refused_by_key(step, identity, action, repository) ? LIMIT_NOTE : "";
+    return note_of(worker, identity, step, action, repository);
 }
 
 enum error access_check_action(struct worker *worker, const struct identity *identity,
                                unsigned action, struct bytes repository, struct reason *why)
 {
     enum decision_step step = decide(worker, identity, action, repository, STEP_GRANTS);
+    const char *note = note_of(worker, identity, step, action, repository);
     const char *verb = verb_of(action);
     char what[NAME_MAX_SIZE + 32];
 
     if (step == DECISION_STEPS) {
         return OK;
     }
-    if (is_refused_by_key(step, identity, action, repository)) {
-        return fail(why, ERROR_DENIED, "%s may %s %.*s" LIMIT_NOTE, identity->name, verb,
-                    BYTES_ARG(repository));
+    if (note[0] != '\0') {
+        return fail(why, ERROR_DENIED, "%s may %s %.*s%s", identity->name, verb,
+                    BYTES_ARG(repository), note);
     }
     if (step == STEP_SCOPE) {
         return fail(why, ERROR_UNAUTHORIZED, "this token may not %s %.*s: get one with that scope",
@@ -459,10 +496,15 @@ static enum error check_on_cluster(struct worker *worker, const struct identity 
 {
     enum decision_step step = decide(worker, identity, action, BYTES_NONE, STEP_GRANTS);
 
-    if (step == STEP_SCOPE && identity->scope == NULL) {
-        return fail(why, ERROR_DENIED, "%s may %s" LIMIT_NOTE, identity->name, what);
+    if (step == DECISION_STEPS) {
+        return OK;
     }
-    return step == DECISION_STEPS ? OK : refuse(identity, what, why);
+    if (step == STEP_SCOPE && identity->scope == NULL) {
+        return fail(why, ERROR_DENIED, "%s may %s%s", identity->name, what,
+                    note_of(worker, identity, step, action, BYTES_NONE));
+    }
+    return has_demoted_key(worker, identity) ? fail(why, ERROR_DENIED, KEY_DEMOTED_TEXT)
+                                             : refuse(identity, what, why);
 }
 
 /* Admits those who have the action on the cluster, or on all of some pattern. */

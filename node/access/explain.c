@@ -13,6 +13,8 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/key_holders.h"
+#include "store/catalog/access/keys.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/reserved_names.h"
@@ -236,6 +238,26 @@ static void explain_upstream(const struct decision *decision, struct buffer *bec
                  decision->view->identity->name, BYTES_ARG(decision->repository));
 }
 
+static void explain_scope(const struct decision *decision, const char *verb, struct buffer *because,
+                          struct buffer *way_out)
+{
+    const struct access_view *view = decision->view;
+    struct bytes repository = decision->repository;
+
+    if (access_key_allows(view, decision->action, repository)) {
+        buffer_print(because, "the token is not for %s on " BYTES_FMT, verb, BYTES_ARG(repository));
+        buffer_print(way_out, "get a token with that scope");
+    } else if (key_is_demoted(view->txn, bytes_of(view->identity->key, KEY_HASH_SIZE))) {
+        buffer_print(because, "the account that received the key no longer leads the robot's team");
+        buffer_print(way_out, "ask a lead for a new key: caisson robot rotate %s",
+                     view->identity->name);
+    } else {
+        buffer_print(because, "the limits of the key do not include %s on " BYTES_FMT, verb,
+                     BYTES_ARG(repository));
+        buffer_print(way_out, "log in with another key");
+    }
+}
+
 /* Append the reason for the refusal, and a remedy. */
 static void explain_step(const struct decision *decision, enum decision_step step, const char *verb,
                          const struct grant_search *search, struct buffer *because,
@@ -258,14 +280,7 @@ static void explain_step(const struct decision *decision, enum decision_step ste
         explain_account(decision, because, way_out);
         break;
     case STEP_SCOPE:
-        if (!access_key_allows(decision->view, decision->action, repository)) {
-            buffer_print(because, "the limits of the key do not include %s on " BYTES_FMT, verb,
-                         BYTES_ARG(repository));
-            buffer_print(way_out, "log in with another key");
-            break;
-        }
-        buffer_print(because, "the token is not for %s on " BYTES_FMT, verb, BYTES_ARG(repository));
-        buffer_print(way_out, "get a token with that scope");
+        explain_scope(decision, verb, because, way_out);
         break;
     case STEP_DENY:
         buffer_print(because, "%s is refused by %s", verb,

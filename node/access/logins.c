@@ -527,7 +527,7 @@ static enum error check_key(struct login_check *check)
     catalog_read(check->worker->catalog, &txn);
     if (catalog_login_key(&txn, hash, &key) == OK) {
         error = judge_key(check, &txn, &key);
-        check->is_limited = key.limits.size > 0;
+        check->is_limited = key.may_be_limited;
     } else if (catalog_key(&txn, hash, &key) == OK) {
         error = refuse_key(check, &key, "belongs to a disabled account",
                            "the directory or single sign-on provider no longer confirms the "

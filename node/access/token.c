@@ -175,7 +175,7 @@ static bool take_key(struct catalog_txn *txn, uint64_t now_s, struct token *toke
         catalog_login_key(txn, bytes_of(token->key, sizeof token->key), &key) != OK) {
         return false;
     }
-    token->is_limited = key.limits.size > 0;
+    token->is_limited = key.may_be_limited;
     return key.ends_ms > now_s * 1000;
 }
 

@@ -21,13 +21,13 @@ static struct backlog count_up_to(struct catalog_txn *txn, const struct webhook_
                                   uint64_t position, uint64_t most)
 {
     const uint64_t last = event_log_last(txn), dropped = event_log_dropped(txn);
-    const bool wants_all = webhook->format != WEBHOOK_DOCKER_REGISTRY &&
+    const struct event_filter filter = event_filter_of(txn, webhook);
+    const bool wants_all = webhook->format != WEBHOOK_DOCKER_REGISTRY && filter.owner.size == 0 &&
                            webhook->min_severity.size == 0 && !has_patterns(webhook->events) &&
                            !has_patterns(webhook->repositories);
     struct backlog backlog = {.gone = position < dropped ? dropped - position : 0};
-    struct event_walk walk = {.after = position + backlog.gone,
-                              .filter = event_filter_of(webhook),
-                              .left = BACKLOG_WORK_MAX};
+    struct event_walk walk = {
+        .after = position + backlog.gone, .filter = filter, .left = BACKLOG_WORK_MAX};
     struct event event;
 
     while (backlog.waiting < most && event_walk_next(txn, &walk, &event)) {

@@ -148,7 +148,7 @@ static bool needs_own_turn(struct catalog_txn *txn, const struct event *event)
 bool chat_batch_gather(struct catalog_txn *txn, const struct webhook_record *webhook,
                        const struct event *first, struct event *out)
 {
-    struct event_walk walk = {first->number, event_filter_of(webhook), WORK_MAX};
+    struct event_walk walk = {first->number, event_filter_of(txn, webhook), WORK_MAX};
     struct tally tally = {&walk.filter, .repositories = json_object(), .pipelines = json_object()};
     bool is_open = !needs_own_turn(txn, first), is_batch;
     json_t *lines = json_array();

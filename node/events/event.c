@@ -8,6 +8,7 @@
 #include "base/text/letters.h"
 #include "base/text/wildcard.h"
 #include "node/content/image_version.h"
+#include "node/events/owned.h"
 #include "promotion/lifecycle/create.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/promotion.h"
@@ -15,6 +16,7 @@
 #include "promotion/wording/sentence.h"
 #include "store/catalog/audit/kinds.h"
 #include "store/catalog/audit/trail.h"
+#include "store/catalog/config/owners.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/events/webhooks.h"
@@ -76,9 +78,10 @@ enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64
 
 /* --- filters ---------------------------------------------------------------------------------- */
 
-struct event_filter event_filter_of(const struct webhook_record *webhook)
+struct event_filter event_filter_of(struct catalog_txn *txn, const struct webhook_record *webhook)
 {
-    return (struct event_filter){webhook->events, webhook->repositories, webhook->min_severity};
+    return (struct event_filter){webhook->events, webhook->repositories, webhook->min_severity,
+                                 catalog_owner(txn, OWNED_WEBHOOK, webhook->name)};
 }
 
 bool event_wants_severity(const struct event_filter *filter, struct bytes severity)
@@ -610,7 +613,10 @@ static bool describe_audit(struct catalog_txn *txn, struct event_walk *walk, uin
 static bool take(struct catalog_txn *txn, struct event_walk *walk, const struct event_record *row,
                  struct event *out)
 {
-    if (row->audit == 0 && !wants_repository(&walk->filter, row->repository)) {
+    struct bytes owner = walk->filter.owner;
+
+    if (row->audit == 0 && (!wants_repository(&walk->filter, row->repository) ||
+                            (owner.size > 0 && !repository_glob_match(owner, row->repository)))) {
         return false;
     }
     type_of(row, out->type);
@@ -629,8 +635,9 @@ static bool take(struct catalog_txn *txn, struct event_walk *walk, const struct 
     if (!describe_audit(txn, walk, row->audit, out)) {
         return false;
     }
-    if (strcmp(out->type, EVENT_VULNERABILITY) == 0 ? wants_vulnerability(&walk->filter, out)
-                                                    : wants_any_repository(&walk->filter, out)) {
+    if ((owner.size == 0 || event_keep_owned(out, owner)) &&
+        (strcmp(out->type, EVENT_VULNERABILITY) == 0 ? wants_vulnerability(&walk->filter, out)
+                                                     : wants_any_repository(&walk->filter, out))) {
         return true;
     }
     event_release(out);

@@ -67,10 +67,11 @@ struct event_filter {
     struct bytes types;        /* '*' matches anything, as in "promotion.*". */
     struct bytes repositories; /* For repository_glob_match(). */
     struct bytes min_severity; /* For vulnerabilities. One of severity_names. */
+    struct bytes owner;        /* Only for walks: see node/events/owned.h. */
 };
 
-/* Returns the webhook's filter, which borrows from the record. */
-struct event_filter event_filter_of(const struct webhook_record *webhook);
+/* Returns the webhook's filter, which borrows from the record and the transaction. */
+struct event_filter event_filter_of(struct catalog_txn *txn, const struct webhook_record *webhook);
 /* Does the filter want vulnerabilities of this severity? */
 bool event_wants_severity(const struct event_filter *filter, struct bytes severity);
 

@@ -96,7 +96,7 @@ static const struct event *next_in_order(struct lane *lane, struct catalog_txn *
                                          const struct webhook_record *webhook, size_t *work)
 {
     struct event_walk walk = {
-        .after = lane->examined, .filter = event_filter_of(webhook), .left = *work};
+        .after = lane->examined, .filter = event_filter_of(txn, webhook), .left = *work};
 
     /* The event after a gap is the oldest of the log, and is taken along. Otherwise it would be
      * gone too when the gap has been reported, and a busy cluster would report nothing but gaps. */
@@ -126,7 +126,7 @@ static bool find_probe(struct lane *lane, struct catalog_txn *txn,
                        const struct webhook_record *webhook, size_t *work, struct event *out)
 {
     struct event_walk walk = {
-        .after = lane->search.probed, .filter = event_filter_of(webhook), .left = *work};
+        .after = lane->search.probed, .filter = event_filter_of(txn, webhook), .left = *work};
     bool is_found = false;
 
     while (!is_found && event_walk_next(txn, &walk, out)) {

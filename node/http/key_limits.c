@@ -6,6 +6,8 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
+#include "store/catalog/access/key_holders.h"
+#include "store/catalog/access/keys.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
@@ -87,7 +89,7 @@ enum error key_limits_check_route(const struct exchange *exchange, const struct 
 {
     struct catalog_txn own, *txn = identity->txn;
     struct access_view view;
-    bool is_taken;
+    bool is_taken, is_demoted;
 
     if (identity->key == NULL || exchange->match.route->access != ACCESS_LOGIN) {
         return OK;
@@ -98,8 +100,12 @@ enum error key_limits_check_route(const struct exchange *exchange, const struct 
     }
     access_view_open(&view, exchange->worker, identity, txn);
     is_taken = takes_route(exchange, &view);
+    is_demoted = !is_taken && key_is_demoted(txn, bytes_of(identity->key, KEY_HASH_SIZE));
     if (txn == &own) {
         catalog_read_end(txn);
+    }
+    if (is_demoted) {
+        return fail(why, ERROR_DENIED, KEY_DEMOTED_TEXT);
     }
     return is_taken ? OK
                     : fail(why, ERROR_DENIED,

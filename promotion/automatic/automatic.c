@@ -297,7 +297,8 @@ static bool have_same_pusher(struct catalog_txn *txn, struct bytes repository, s
     return catalog_tag_interval(txn, repository, tag, &first) == OK &&
            catalog_tag_interval(txn, repository, other, &second) == OK &&
            first.from_promotion.size == 0 && second.from_promotion.size == 0 &&
-           bytes_equal(first.from_actor, second.from_actor);
+           bytes_equal(first.from_actor, second.from_actor) &&
+           bytes_equal(first.from_holders, second.from_holders);
 }
 
 /* A promotion that the tag rules block must not hold up other tags. */
@@ -440,7 +441,7 @@ static void take_triggers(struct taking *taking, bool are_tags, take_function ta
 
 /* The user who pushed the image or requested the promotion that brought it, so that people cannot
  * approve their own changes. Returns a copy, since tables change before the record is written. It
- * appends the origin of that promotion to origin. */
+ * appends the origin of that promotion, or the holders of the key that pushed, to origin. */
 static struct bytes find_requester(struct taking *taking, struct buffer *origin)
 {
     const struct promotion_request_item *item = &taking->request.items[0];
@@ -453,6 +454,7 @@ static struct bytes find_requester(struct taking *taking, struct buffer *origin)
     if (item->n_tags > 0 &&
         catalog_tag_interval(txn, item->source, item->tags[0], &interval) == OK) {
         actor = interval.from_actor;
+        origin_write(origin, &(struct image_origin){.holders = interval.from_holders});
         if (interval.from_promotion.size > 0 &&
             promotion_load(txn, interval.from_promotion, &promotion) == OK) {
             actor = promotion.requester;

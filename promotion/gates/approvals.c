@@ -30,6 +30,7 @@
 #include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
+#include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/stamps.h"
@@ -65,7 +66,8 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
     return promotion_size(promotion) > 0;
 }
 
-/* The actor's part in the promotion so far, under any of their accounts. */
+/* The actor's part in the promotion so far, under any of their accounts, or with a robot's key that
+ * they hold. */
 struct role {
     bool is_requester; /* Or started the job that made the request. */
     bool is_builder;   /* Pushed an image or a part of its index, or started the job that did. */
@@ -79,6 +81,7 @@ static bool is_behind(struct catalog_txn *txn, struct bytes actor, struct bytes 
 {
     struct image_origin origin;
     enum error error = origin_read(packed, &origin);
+    struct bytes holder;
 
     CHECK(error == OK);
     const struct bytes people[] = {account, origin.owner, origin.parts[FROM_PERSON],
@@ -86,6 +89,11 @@ static bool is_behind(struct catalog_txn *txn, struct bytes actor, struct bytes 
 
     for (size_t i = 0; i < sizeof people / sizeof *people; i++) {
         if (people[i].size > 0 && people_same(txn, actor, people[i])) {
+            return true;
+        }
+    }
+    NAME_FOR_EACH (holder, origin.holders) {
+        if (people_same(txn, actor, holder)) {
             return true;
         }
     }

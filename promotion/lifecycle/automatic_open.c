@@ -1,5 +1,6 @@
 #include "promotion/lifecycle/automatic_open.h"
 
+#include "base/assert.h"
 #include "base/memory.h"
 #include "promotion/evaluation/history_check.h"
 #include "promotion/lifecycle/create.h"
@@ -20,6 +21,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/origins.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>
@@ -250,11 +252,21 @@ static bool has_moved_tag(struct catalog_txn *txn, const struct promotion *promo
     return false;
 }
 
+static struct bytes holders_in(struct bytes packed)
+{
+    struct image_origin origin;
+    enum error error = origin_read(packed, &origin);
+
+    CHECK(error == OK);
+    return origin.holders;
+}
+
 /* It must have every image, so that a release set stays together. New tags must come from its
  * requester, because any other user could then approve a tag of their own. */
 static bool may_join(const struct arrival *arrival, const struct promotion *promotion)
 {
-    bool is_own = bytes_equal(promotion->requester, arrival->opening->requester);
+    bool is_own = bytes_equal(promotion->requester, arrival->opening->requester) &&
+                  bytes_equal(holders_in(promotion->origin), holders_in(arrival->opening->origin));
 
     for (size_t i = 0; i < arrival->request->n_items; i++) {
         const struct promotion_item *item = &arrival->wanted[i].item;

@@ -355,8 +355,9 @@ static enum repetition find_repetition(const struct command_context *context,
 /* Append the origin of the request, with only the fields that name people. */
 static void write_people(const struct command_context *context, struct buffer *out)
 {
-    struct image_origin origin = origin_of_action(context->txn, context->actor, context->origin);
-    struct image_origin people = {.starter_id = origin.starter_id, .owner = origin.owner};
+    struct image_origin origin = origin_of_action(context);
+    struct image_origin people = {
+        .starter_id = origin.starter_id, .owner = origin.owner, .holders = origin.holders};
 
     people.parts[FROM_ISSUER] = origin.parts[FROM_ISSUER];
     people.parts[FROM_PERSON] = origin.parts[FROM_PERSON];

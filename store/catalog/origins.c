@@ -28,18 +28,22 @@ static void pack_field(struct buffer *out, struct bytes text)
 
 void origin_write(struct buffer *out, const struct image_origin *origin)
 {
-    bool has_people = origin->starter_id.size > 0 || origin->owner.size > 0;
+    bool has_holders = origin->holders.size > 0;
+    bool has_people = origin->starter_id.size > 0 || origin->owner.size > 0 || has_holders;
 
     if (!has_people && !origin_has_job(origin)) {
         return;
     }
-    pack_array(out, has_people ? ORIGIN_FIELDS_MAX : ORIGIN_PARTS);
+    pack_array(out, has_people ? ORIGIN_TEXTS + has_holders : ORIGIN_PARTS);
     for (size_t i = 0; i < ORIGIN_PARTS; i++) {
         pack_field(out, origin->parts[i]);
     }
     if (has_people) {
         pack_field(out, origin->starter_id);
         pack_field(out, origin->owner);
+    }
+    if (has_holders) {
+        pack_bin(out, origin->holders);
     }
 }
 
@@ -64,15 +68,18 @@ enum error origin_read(struct bytes packed, struct image_origin *out)
     }
     unpack_start(&in, packed);
     n = unpack_array(&in);
-    if (n != ORIGIN_PARTS && n != ORIGIN_FIELDS_MAX) {
+    if (n != ORIGIN_PARTS && n != ORIGIN_TEXTS && n != ORIGIN_FIELDS_MAX) {
         return ERROR_INVALID;
     }
     for (size_t i = 0; i < ORIGIN_PARTS; i++) {
         out->parts[i] = unpack_string(&in, ORIGIN_TEXT_MAX);
     }
-    if (n == ORIGIN_FIELDS_MAX) {
+    if (n >= ORIGIN_TEXTS) {
         out->starter_id = unpack_string(&in, ORIGIN_TEXT_MAX);
         out->owner = unpack_string(&in, ORIGIN_TEXT_MAX);
+    }
+    if (n == ORIGIN_FIELDS_MAX) {
+        out->holders = unpack_bin(&in, KEY_HOLDERS_SIZE_MAX);
     }
     return unpack_end(&in);
 }

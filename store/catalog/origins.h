@@ -14,7 +14,8 @@
  * accounts have changed. An action without a job can have an origin with only these facts.
  *
  * Packed, it is an array of ORIGIN_PARTS texts, followed by the starter's id and the owner if it
- * has one of them. It is empty if nothing is known. */
+ * has any facts about people, and then by the holders if it has some. It is empty if nothing is
+ * known. */
 
 enum origin_part {
     FROM_ISSUER,
@@ -29,8 +30,13 @@ enum origin_part {
 };
 
 constexpr unsigned ORIGIN_TEXT_MAX = 511;
-constexpr unsigned ORIGIN_FIELDS_MAX = ORIGIN_PARTS + 2;
-constexpr unsigned ORIGIN_SIZE_MAX = 1u + ORIGIN_FIELDS_MAX * (3u + ORIGIN_TEXT_MAX);
+constexpr unsigned ORIGIN_TEXTS = ORIGIN_PARTS + 2;
+constexpr unsigned ORIGIN_FIELDS_MAX = ORIGIN_TEXTS + 1;
+/* The limits for the holders of one key: their number, and the bytes of their packed names. */
+constexpr unsigned KEY_HOLDERS_MAX = 8;
+constexpr unsigned KEY_HOLDERS_SIZE_MAX = 1280;
+constexpr unsigned ORIGIN_SIZE_MAX = 4u + ORIGIN_TEXTS * (3u + ORIGIN_TEXT_MAX) +
+                                     KEY_HOLDERS_SIZE_MAX;
 
 /* "issuer", "rule", "person", ..; ends with NULL. */
 extern const char *const origin_part_names[ORIGIN_PARTS + 1];
@@ -39,6 +45,7 @@ struct image_origin {
     struct bytes parts[ORIGIN_PARTS]; /* Empty: unknown. */
     struct bytes starter_id; /* The issuer's id of who started the job, linked to a user or not. */
     struct bytes owner;      /* The person who had the acting account then, if it had an owner. */
+    struct bytes holders;    /* Those of a robot's key: store/catalog/access/key_holders.h. */
 };
 
 /* Append the origin for a job's actions. job: an object with texts under the names above, as in the

@@ -16,6 +16,7 @@
 #include "node/http/login.h"
 #include "node/http/response.h"
 #include "node/http/session.h"
+#include "store/catalog/access/key_holders.h"
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
@@ -56,6 +57,7 @@ static enum error session_view(struct api_call *call)
         json_object_set_new(call->answer, "key",
                             json_pack("{s:o, s:o}", "name", json_of_text(key.name), "expires",
                                       json_of_time(key.ends_ms)));
+        key.limits = key_is_demoted(call->txn, hash) ? demoted_key_limits() : key.limits;
         if (key.limits.size > 0) {
             json_object_set_new(json_object_get(call->answer, "key"), "limits",
                                 grants_json(key.limits, 0));

@@ -414,17 +414,15 @@ static enum error user_import(struct api_call *call)
 
 /* --- DELETE ----------------------------------------------------------------------------------- */
 
+/* Apply makes the same check, but only from LEVEL_12 on. */
 static enum error user_delete(struct api_call *call)
 {
-    if (bytes_equal(call->name, call->actor)) {
-        return fail(call->why, ERROR_CONFLICT, "%s",
-                    call->exchange != NULL
-                        ? "you cannot delete your own user: ask another administrator"
-                        : "this would delete your own user: add yourself to the files, or let "
-                          "another administrator apply them");
+    enum error error = account_delete_check(call->txn, call->actor, call->name, call->why);
+
+    if (error == OK) {
+        command_user_delete(call->command, call->id, call->actor, call->name);
     }
-    command_user_delete(call->command, call->id, call->actor, call->name);
-    return OK;
+    return error;
 }
 
 static enum error user_reinstate(struct api_call *call)

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/access/last_uses.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
@@ -39,6 +40,7 @@ void key_unpack(struct bytes hash, struct bytes value, struct login_key *out)
     out->made_ms = unpack_uint(&in);
     out->ends_ms = unpack_uint(&in);
     out->limits = unpack_bin(&in, KEY_LIMITS_SIZE);
+    out->may_be_limited = out->limits.size > 0;
     record_check(&in, TABLE_KEYS);
 }
 
@@ -85,7 +87,8 @@ enum error catalog_login_key(struct catalog_txn *txn, struct bytes hash, struct 
                               .owner = robot.owner,
                               .name = robot.name,
                               .made_ms = robot.made_ms,
-                              .ends_ms = robot.ends_ms};
+                              .ends_ms = robot.ends_ms,
+                              .may_be_limited = robot.receiver.size > 0};
     return OK;
 }
 
@@ -150,6 +153,7 @@ static void key_remove(struct catalog_txn *txn, struct bytes name)
     memcpy(hash, value.data, sizeof hash);
     CHECK(table_delete(txn, TABLE_KEYS, bytes_of(hash, sizeof hash)) == OK);
     CHECK(table_delete(txn, TABLE_KEY_NAMES, name) == OK);
+    last_use_forget(txn, USED_KEY, bytes_of(hash, sizeof hash));
 }
 
 /* Remove the owner's keys that end by ended_ms; returns the number of the others. Removes one per

@@ -26,6 +26,8 @@ struct login_key {
     struct bytes name;   /* "alice@laptop"; for a robot's key, the first characters of its text. */
     struct bytes limits; /* Packed grants (store/catalog/access/rights.h); empty: none. */
     uint64_t made_ms, ends_ms; /* Times of day. */
+    /* It has limits, or a receiver who can lose the team (store/catalog/access/key_holders.h). */
+    bool may_be_limited;
 };
 
 /* The key of a person with this hash. Borrowed from the transaction. */

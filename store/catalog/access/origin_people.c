@@ -3,20 +3,22 @@
 #include "base/assert.h"
 #include "base/error.h"
 #include "store/catalog/access/external_identities.h"
+#include "store/catalog/access/key_holders.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/command.h"
 #include "store/catalog/level.h"
 
-struct image_origin origin_of_action(struct catalog_txn *txn, struct bytes actor,
-                                     struct bytes packed)
+struct image_origin origin_of_action(const struct command_context *context)
 {
     struct image_origin origin;
-    enum error error = origin_read(packed, &origin);
+    enum error error = origin_read(context->origin, &origin);
 
     CHECK(error == OK); /* A command with another origin is not applied. */
-    if (catalog_level(txn) >= LEVEL_12) {
-        struct bytes person = catalog_person(txn, actor);
+    if (catalog_level(context->txn) >= LEVEL_12) {
+        struct bytes person = catalog_person(context->txn, context->actor);
 
-        origin.owner = bytes_equal(person, actor) ? BYTES_NONE : person;
+        origin.owner = bytes_equal(person, context->actor) ? BYTES_NONE : person;
+        origin.holders = key_holders_of_command(context);
     }
     return origin;
 }

@@ -7,11 +7,11 @@
 /* These functions connect an origin with the accounts of the people behind it. */
 
 struct catalog_txn;
+struct command_context;
 
-/* In apply: the origin to record for what the actor does now. packed: that of the command. The
- * result is borrowed from packed and the transaction. */
-struct image_origin origin_of_action(struct catalog_txn *txn, struct bytes actor,
-                                     struct bytes packed);
+/* In apply: the origin to record for what the actor does now. It is borrowed from the command and
+ * the transaction. */
+struct image_origin origin_of_action(const struct command_context *context);
 /* The user who is now linked to the starter's id, or empty. Borrowed from the transaction. */
 struct bytes origin_linked_starter(struct catalog_txn *txn, const struct image_origin *origin);
 

@@ -1,7 +1,7 @@
 /* Robots and their keys: robot.put, robot.rotate and robot.delete.
  *
  *   TABLE_ROBOTS: name -> the hashes of its keys, one after the other
- *   TABLE_ROBOT_KEYS: hash -> [owner, name, made_ms, ends_ms] */
+ *   TABLE_ROBOT_KEYS: hash -> [owner, name, made_ms, ends_ms(, receiver, holders)] */
 
 #include "store/catalog/access/robots.h"
 
@@ -9,12 +9,16 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "base/sha256.h"
+#include "store/catalog/access/key_holders.h"
+#include "store/catalog/access/last_uses.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/origins.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -22,6 +26,9 @@
 #include <string.h>
 
 constexpr size_t HASHES_SIZE = (size_t)ROBOT_KEYS_MAX * ROBOT_KEY_HASH_SIZE;
+constexpr unsigned KEY_FIELDS = 4;
+
+static_assert(1 + KEY_HOLDERS_MAX * (2 + ACTOR_MAX) <= KEY_HOLDERS_SIZE_MAX, "all holders fit");
 
 /* --- records ---------------------------------------------------------------------------------- */
 
@@ -47,14 +54,17 @@ bool catalog_is_robot(struct catalog_txn *txn, struct bytes name)
 void robot_key_unpack(struct bytes hash, struct bytes value, struct robot_key *out)
 {
     struct unpacker in;
+    bool has_holders;
 
     out->hash = hash;
     unpack_start(&in, value);
-    unpack_array_of(&in, 4);
+    has_holders = unpack_array(&in) > KEY_FIELDS;
     out->owner = unpack_string(&in, ACTOR_MAX);
     out->name = unpack_string(&in, ROBOT_KEY_NAME_MAX);
     out->made_ms = unpack_uint(&in);
     out->ends_ms = unpack_uint(&in);
+    out->receiver = has_holders ? unpack_string(&in, ACTOR_MAX) : BYTES_NONE;
+    out->holders = has_holders ? unpack_bin(&in, KEY_HOLDERS_SIZE_MAX) : BYTES_NONE;
     record_check(&in, TABLE_ROBOT_KEYS);
 }
 
@@ -103,15 +113,26 @@ static void key_store(struct catalog_txn *txn, const struct robot_key *key)
 {
     struct buffer value;
 
-    buffer_init(&value, 512);
-    pack_array(&value, 4);
+    buffer_init(&value, 512 + KEY_HOLDERS_SIZE_MAX);
+    pack_array(&value, key->holders.size > 0 ? KEY_FIELDS + 2 : KEY_FIELDS);
     pack_string(&value, key->owner);
     pack_string(&value, key->name);
     pack_uint(&value, key->made_ms);
     pack_uint(&value, key->ends_ms);
+    if (key->holders.size > 0) {
+        pack_string(&value, key->receiver);
+        pack_bin(&value, key->holders);
+    }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_ROBOT_KEYS, key->hash, buffer_view(&value));
     buffer_release(&value);
+}
+
+/* hash: not borrowed from the catalog. */
+static void key_remove(struct catalog_txn *txn, const uint8_t hash[ROBOT_KEY_HASH_SIZE])
+{
+    CHECK(table_delete(txn, TABLE_ROBOT_KEYS, bytes_of(hash, ROBOT_KEY_HASH_SIZE)) == OK);
+    last_use_forget(txn, USED_KEY, bytes_of(hash, ROBOT_KEY_HASH_SIZE));
 }
 
 void robot_forget(const struct command_context *context, struct bytes name)
@@ -126,8 +147,7 @@ void robot_forget(const struct command_context *context, struct bytes name)
     }
     memcpy(copy, hashes.data, hashes.size);
     for (i = 0; i < hashes.size; i += ROBOT_KEY_HASH_SIZE) {
-        CHECK(table_delete(context->txn, TABLE_ROBOT_KEYS,
-                           bytes_of(copy + i, ROBOT_KEY_HASH_SIZE)) == OK);
+        key_remove(context->txn, copy + i);
     }
     CHECK(table_delete(context->txn, TABLE_ROBOTS, name) == OK);
 }
@@ -166,8 +186,8 @@ bool robot_change_check(struct catalog_txn *txn, const struct user_fields *user,
 
 /* --- a new key -------------------------------------------------------------------------------- */
 
-static bool key_check(struct catalog_txn *txn, const struct robot_key *key, uint64_t life_ms,
-                      struct outcome *outcome)
+static bool key_check(const struct command_context *context, const struct robot_key *key,
+                      uint64_t life_ms, struct outcome *outcome)
 {
     struct robot_key other;
 
@@ -179,7 +199,13 @@ static bool key_check(struct catalog_txn *txn, const struct robot_key *key, uint
             ROBOT_KEY_HASH_SIZE);
         return false;
     }
-    if (catalog_robot_key(txn, key->hash, &other) == OK) {
+    if (context->is_delegated && life_ms > ROBOT_KEY_LIFE_DEFAULT) {
+        (void)outcome_fail(outcome, ERROR_DENIED,
+                           "a key that a team's lead receives must expire within 90 days: specify "
+                           "a shorter time, or ask an administrator for the key");
+        return false;
+    }
+    if (catalog_robot_key(context->txn, key->hash, &other) == OK) {
         (void)outcome_fail(outcome, ERROR_CONFLICT, "this key already exists");
         return false;
     }
@@ -208,6 +234,7 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
     struct robot_key key = {.made_ms = context->stamp_ms};
     struct user_fields robot;
     struct user_record old;
+    struct buffer holders;
     uint64_t life_ms;
 
     unpack_array_of(body, 4);
@@ -217,7 +244,7 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
     life_ms = unpack_uint(body);
     if (!body_check(body, outcome) || !user_fields_check(&robot, LEVEL_3, outcome) ||
         !rights_fit_level(robot.bindings, catalog_level(context->txn), outcome) ||
-        !key_check(context->txn, &key, life_ms, outcome)) {
+        !key_check(context, &key, life_ms, outcome)) {
         return;
     }
     if (catalog_user(context->txn, robot.name, &old) == OK) {
@@ -231,10 +258,12 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
     }
     key.owner = robot.name;
     key.ends_ms = context->stamp_ms + life_ms;
-    if (user_store_new(context, &robot, outcome)) {
+    if (key_holders_receive(context, &key, &holders, outcome) &&
+        user_store_new(context, &robot, outcome)) {
         key_store(context->txn, &key);
         table_put(context->txn, TABLE_ROBOTS, robot.name, key.hash);
     }
+    buffer_release(&holders);
 }
 
 /* --- robot.rotate: [robot, key hash, key name, life_ms, overlap_ms] --------------------------- */
@@ -288,8 +317,7 @@ static size_t drop_oldest(const struct command_context *context, struct kept_key
     if (keys[first].ends_ms > context->now_ms) {
         return n;
     }
-    CHECK(table_delete(context->txn, TABLE_ROBOT_KEYS,
-                       bytes_of(keys[first].hash, ROBOT_KEY_HASH_SIZE)) == OK);
+    key_remove(context->txn, keys[first].hash);
     memmove(&keys[first], &keys[first + 1], (n - first - 1) * sizeof *keys);
     return n - 1;
 }
@@ -298,18 +326,25 @@ static size_t drop_oldest(const struct command_context *context, struct kept_key
 static void revoke_all(struct catalog_txn *txn, const struct kept_key *keys, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        CHECK(table_delete(txn, TABLE_ROBOT_KEYS, bytes_of(keys[i].hash, ROBOT_KEY_HASH_SIZE)) ==
-              OK);
+        key_remove(txn, keys[i].hash);
     }
 }
 
-static void shorten(struct catalog_txn *txn, const struct kept_key *key, uint64_t by_ms)
+/* The key's record, whose times are stamps. */
+static struct robot_key stored_key(struct catalog_txn *txn, const struct kept_key *key)
 {
     struct bytes hash = bytes_of(key->hash, ROBOT_KEY_HASH_SIZE), value;
     struct robot_key stored;
 
     CHECK(table_get(txn, TABLE_ROBOT_KEYS, hash, &value) == OK);
     robot_key_unpack(hash, value, &stored);
+    return stored;
+}
+
+static void shorten(struct catalog_txn *txn, const struct kept_key *key, uint64_t by_ms)
+{
+    struct robot_key stored = stored_key(txn, key);
+
     stored.ends_ms -= by_ms;
     key_store(txn, &stored);
 }
@@ -333,32 +368,31 @@ static void rotate(const struct command_context *context, struct robot_key *key,
               bytes_of(hashes, (n + 1) * ROBOT_KEY_HASH_SIZE));
 }
 
-void apply_robot_rotate(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+/* The life of a new key for which none was specified. */
+static uint64_t life_after(const struct command_context *context, const struct kept_key *newest)
 {
-    struct robot_key key = {.made_ms = context->stamp_ms};
-    struct kept_key keys[ROBOT_KEYS_MAX];
-    uint64_t life_ms, overlap_ms;
-    size_t n;
+    uint64_t life_ms = newest->ends_ms - newest->made_ms;
+    bool was_ended = life_ms == 0 && catalog_level(context->txn) >= LEVEL_12; /* robot_end_keys() */
 
-    unpack_array_of(body, 5);
-    key.owner = unpack_string(body, ACTOR_MAX);
-    key.hash = unpack_bin(body, ROBOT_KEY_HASH_SIZE);
-    key.name = unpack_string(body, ROBOT_KEY_NAME_MAX);
-    life_ms = unpack_uint(body);
-    overlap_ms = unpack_uint(body);
-    if (!body_check(body, outcome) || !key_check(context->txn, &key, life_ms, outcome)) {
-        return;
-    }
-    n = keep_keys(context->txn, key.owner, keys);
+    return was_ended || (context->is_delegated && life_ms > ROBOT_KEY_LIFE_DEFAULT)
+               ? ROBOT_KEY_LIFE_DEFAULT
+               : life_ms;
+}
+
+static void replace_keys(const struct command_context *context, struct robot_key *key,
+                         uint64_t life_ms, uint64_t overlap_ms, struct outcome *outcome)
+{
+    struct kept_key keys[ROBOT_KEYS_MAX];
+    size_t n = keep_keys(context->txn, key->owner, keys);
+
     if (n == 0) {
         (void)outcome_fail(outcome, ERROR_NOT_FOUND, "there is no robot " BYTES_FMT,
-                           BYTES_ARG(key.owner));
+                           BYTES_ARG(key->owner));
         return;
     }
-    life_ms = life_ms > 0 ? life_ms : keys[n - 1].ends_ms - keys[n - 1].made_ms;
+    life_ms = life_ms > 0 ? life_ms : life_after(context, &keys[n - 1]);
     overlap_ms = overlap_ms < ROBOT_KEY_LIFE_MAX ? overlap_ms : ROBOT_KEY_LIFE_MAX;
-    key.ends_ms = context->stamp_ms + life_ms;
+    key->ends_ms = context->stamp_ms + life_ms;
     if (overlap_ms == 0 && !replays_below(context->txn, LEVEL_9)) {
         revoke_all(context->txn, keys, n);
         n = 0;
@@ -367,10 +401,75 @@ void apply_robot_rotate(const struct command_context *context, struct unpacker *
     if (n == ROBOT_KEYS_MAX) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
                            BYTES_FMT " already has %d valid keys: wait until one expires",
-                           BYTES_ARG(key.owner), ROBOT_KEYS_MAX);
+                           BYTES_ARG(key->owner), ROBOT_KEYS_MAX);
         return;
     }
-    rotate(context, &key, keys, n, overlap_ms);
+    rotate(context, key, keys, n, overlap_ms);
+}
+
+void apply_robot_rotate(const struct command_context *context, struct unpacker *body,
+                        struct outcome *outcome)
+{
+    struct robot_key key = {.made_ms = context->stamp_ms};
+    uint64_t life_ms, overlap_ms;
+    struct buffer holders;
+
+    unpack_array_of(body, 5);
+    key.owner = unpack_string(body, ACTOR_MAX);
+    key.hash = unpack_bin(body, ROBOT_KEY_HASH_SIZE);
+    key.name = unpack_string(body, ROBOT_KEY_NAME_MAX);
+    life_ms = unpack_uint(body);
+    overlap_ms = unpack_uint(body);
+    if (!body_check(body, outcome) || !key_check(context, &key, life_ms, outcome)) {
+        return;
+    }
+    if (key_holders_receive(context, &key, &holders, outcome)) {
+        replace_keys(context, &key, life_ms, overlap_ms, outcome);
+    }
+    buffer_release(&holders);
+}
+
+/* --- keys that other commands change ---------------------------------------------------------- */
+
+void robot_keep_person(const struct command_context *context, struct bytes name,
+                       struct bytes former, struct outcome *outcome)
+{
+    struct kept_key keys[ROBOT_KEYS_MAX];
+    size_t n = keep_keys(context->txn, name, keys);
+
+    for (size_t i = 0; i < n && outcome->error == OK; i++) {
+        struct robot_key key = stored_key(context->txn, &keys[i]);
+        struct buffer holders;
+
+        if (key_holders_add(&key, former, &holders, outcome)) {
+            key_store(context->txn, &key);
+        }
+        buffer_release(&holders);
+    }
+}
+
+/* A robot always has a key, so an ended one takes their place. Its hash is not that of a key's
+ * text, so no error of a clock can make it work. */
+void robot_end_keys(const struct command_context *context, struct bytes name)
+{
+    struct kept_key keys[ROBOT_KEYS_MAX];
+    size_t n = keep_keys(context->txn, name, keys);
+    uint8_t hash[ROBOT_KEY_HASH_SIZE];
+    struct robot_key ended;
+
+    if (n == 0) {
+        return;
+    }
+    ended = stored_key(context->txn, &keys[n - 1]);
+    sha256_of(&ended.hash, 1, hash);
+    ended = (struct robot_key){.hash = bytes_of(hash, sizeof hash),
+                               .owner = name,
+                               .name = ended.name,
+                               .made_ms = context->stamp_ms,
+                               .ends_ms = context->stamp_ms};
+    key_store(context->txn, &ended);
+    revoke_all(context->txn, keys, n);
+    table_put(context->txn, TABLE_ROBOTS, name, ended.hash);
 }
 
 /* --- robot.delete: [robot] -------------------------------------------------------------------- */

@@ -20,12 +20,16 @@ constexpr int ROBOT_KEYS_MAX = 8;
 constexpr int ROBOT_KEY_HASH_SIZE = 32;
 constexpr int ROBOT_KEY_NAME_MAX = 16;
 constexpr uint64_t ROBOT_KEY_LIFE_MAX = 3650ull * 24 * 3600 * 1000;
+/* In milliseconds. It is also the most for a key that a team's lead receives. */
+constexpr uint64_t ROBOT_KEY_LIFE_DEFAULT = 90ull * 24 * 3600 * 1000;
 
 struct robot_key {
     struct bytes hash;         /* SHA-256 of the key's text. */
     struct bytes owner;        /* The robot. */
     struct bytes name;         /* The first characters of the key's text, to tell it from others. */
     uint64_t made_ms, ends_ms; /* Times of day. */
+    /* See store/catalog/access/key_holders.h. Both may be empty. holders is for NAME_FOR_EACH. */
+    struct bytes receiver, holders;
 };
 
 /* Is it a robot, or the user of a trust rule (store/catalog/access/trust.h)? */
@@ -44,7 +48,7 @@ void command_robot_put(struct buffer *out, const struct command_id *id, struct b
                        const struct user_record *user, struct bytes key_hash, struct bytes key_name,
                        uint64_t life_ms);
 /* A further key; the others end after overlap_ms at the latest, or are deleted if that is 0.
- * life_ms 0: as long as that of the newest key. */
+ * life_ms 0: as long as that of the newest key, within the limit for a lead. */
 void command_robot_rotate(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes robot, struct bytes key_hash, struct bytes key_name,
                           uint64_t life_ms, uint64_t overlap_ms);
@@ -61,6 +65,12 @@ void robot_key_unpack(struct bytes hash, struct bytes value, struct robot_key *o
  * away. */
 bool robot_change_check(struct catalog_txn *txn, const struct user_fields *user,
                         struct outcome *outcome);
+/* A lead has replaced the robot's person, who may still know its keys: make the former person one
+ * of their holders. former must not be borrowed from the catalog. It can fail the outcome. */
+void robot_keep_person(const struct command_context *context, struct bytes name,
+                       struct bytes former, struct outcome *outcome);
+/* Revoke all keys of a robot, which stays. name must not be borrowed from the catalog. */
+void robot_end_keys(const struct command_context *context, struct bytes name);
 /* The user of this name was removed: remove its keys too. */
 void robot_forget(const struct command_context *context, struct bytes name);
 

@@ -13,6 +13,7 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/imported.h"
 #include "store/catalog/access/keys.h"
+#include "store/catalog/access/last_uses.h"
 #include "store/catalog/access/leavers.h"
 #include "store/catalog/access/metrics_robots.h"
 #include "store/catalog/access/places.h"
@@ -20,6 +21,7 @@
 #include "store/catalog/access/robots.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
+#include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
@@ -434,6 +436,22 @@ static void keep_password(struct user_fields *user, const struct user_record *ol
     }
 }
 
+static void replace_user(const struct command_context *context, const struct user_fields *user,
+                         const struct user_record *old, struct outcome *outcome)
+{
+    bool ends_keys = !bytes_equal(user->hash, old->hash);
+    bool keeps_person = context->is_delegated && !bytes_equal(user->person, old->person);
+    const struct table_key former = key_of_name(old->person); /* A copy: the record will move. */
+
+    user_store(context, user);
+    if (ends_keys) { /* Somebody who knew the old password may have made some. */
+        keys_forget(context, user->name);
+    }
+    if (keeps_person) {
+        robot_keep_person(context, user->name, table_key_view(&former), outcome);
+    }
+}
+
 void apply_user_put(const struct command_context *context, struct unpacker *body,
                     struct outcome *outcome)
 {
@@ -472,11 +490,10 @@ void apply_user_put(const struct command_context *context, struct unpacker *body
     }
     if (has_room &&
         (is_new || is_admin(user.bindings) || another_admin_stays(context, &old, outcome))) {
-        bool ends_keys = !is_new && !bytes_equal(user.hash, old.hash);
-
-        user_store(context, &user);
-        if (ends_keys) { /* Somebody who knew the old password may have made some. */
-            keys_forget(context, user.name);
+        if (is_new) {
+            user_store(context, &user);
+        } else {
+            replace_user(context, &user, &old, outcome);
         }
     }
     buffer_release(&bindings);
@@ -490,6 +507,24 @@ void command_user_delete(struct buffer *out, const struct command_id *id, struct
     command_begin(out, COMMAND_USER_DELETE, id, actor);
     pack_array(out, 1);
     pack_string(out, name);
+}
+
+enum error account_delete_check(struct catalog_txn *txn, struct bytes actor, struct bytes account,
+                                struct reason *why)
+{
+    if (bytes_equal(account, actor)) {
+        return fail(why, ERROR_CONFLICT,
+                    "you cannot delete your own account, " BYTES_FMT
+                    ": ask another administrator or lead",
+                    BYTES_ARG(account));
+    }
+    if (bytes_equal(account, catalog_person(txn, actor))) {
+        return fail(why, ERROR_CONFLICT,
+                    "you cannot delete " BYTES_FMT ", to whom your account " BYTES_FMT
+                    " belongs: assign it to another person first, or ask another administrator",
+                    BYTES_ARG(account), BYTES_ARG(actor));
+    }
+    return OK;
 }
 
 void apply_user_delete(const struct command_context *context, struct unpacker *body,
@@ -510,7 +545,10 @@ void apply_user_delete(const struct command_context *context, struct unpacker *b
                            BYTES_ARG(name));
         return;
     }
-    if (!another_admin_stays(context, &user, outcome)) {
+    if (catalog_level(context->txn) >= LEVEL_12) {
+        outcome->error = account_delete_check(context->txn, context->actor, name, &outcome->why);
+    }
+    if (outcome->error != OK || !another_admin_stays(context, &user, outcome)) {
         return;
     }
     move = account_move_of(name, user.person, BYTES_NONE);
@@ -526,6 +564,7 @@ void apply_user_delete(const struct command_context *context, struct unpacker *b
     keys_forget(context, name);
     imported_forget(context, name);
     external_forget(context, name);
+    last_use_forget(context->txn, USED_ACCOUNT, name);
     error = table_delete(context->txn, TABLE_USERS, name);
     CHECK(error == OK);
 }

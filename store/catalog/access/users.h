@@ -82,6 +82,10 @@ bool catalog_account_stands(struct catalog_txn *txn, struct bytes name, uint64_t
  * account, also after its removal; the user itself if it has no other owner. Borrowed from txn, or
  * user as given. */
 struct bytes catalog_person(struct catalog_txn *txn, struct bytes user);
+/* ERROR_CONFLICT if the account is the actor's own, or that of the person behind the actor. Nobody
+ * deletes those. why may be NULL. */
+enum error account_delete_check(struct catalog_txn *txn, struct bytes actor, struct bytes account,
+                                struct reason *why);
 /* All actions that the user's own bindings grant on the repository (admin grants all) or, if it is
  * empty, on the cluster itself. subject_rights() in store/catalog/access/groups.h combines all
  * grants. */

@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/access/key_holders.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/attachment_tag.h"
@@ -22,6 +23,7 @@
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/name.h"
+#include "store/catalog/origins.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
@@ -140,8 +142,8 @@ void tag_push_note(const struct command_context *context, struct bytes repositor
 /* --- intervals ------------------------------------------------------------------------------- */
 
 /* TABLE_TAG_INTERVALS: repository, tag, from_ms -> [digest, from_index, from_ms, actor, promotion,
- * to_index, to_ms, actor, promotion(, date, is loose)]. The key has the time and not the index,
- * because each command has its own time, while several may share an entry. */
+ * to_index, to_ms, actor, promotion(, date, is loose)(, holders)]. The key has the time and not the
+ * index, because each command has its own time, while several may share an entry. */
 static struct table_key interval_key(struct bytes repository, struct bytes tag, uint64_t from_ms)
 {
     struct table_key key = key_of_names(repository, tag);
@@ -166,7 +168,8 @@ static void interval_unpack(struct bytes value, struct tag_interval *out)
     out->to_ms = unpack_uint(&in);
     out->to_actor = unpack_string(&in, SIZE_MAX);
     out->to_promotion = unpack_string(&in, SIZE_MAX);
-    out->date = n > 9 ? tag_date_unpack(&in) : TAG_DATE_NONE;
+    out->date = n > 10 ? tag_date_unpack(&in) : TAG_DATE_NONE;
+    out->from_holders = n == 10 || n == 12 ? unpack_bin(&in, KEY_HOLDERS_SIZE_MAX) : BYTES_NONE;
     record_check(&in, TABLE_TAG_INTERVALS);
 }
 
@@ -177,7 +180,7 @@ static void interval_put(struct catalog_txn *txn, struct bytes repository, struc
     struct buffer value;
 
     buffer_init(&value, 4096);
-    pack_array(&value, interval->date.ms > 0 ? 11 : 9);
+    pack_array(&value, (interval->date.ms > 0 ? 11u : 9u) + (interval->from_holders.size > 0));
     pack_digest(&value, &interval->digest);
     pack_uint(&value, interval->from_index);
     pack_uint(&value, interval->from_ms);
@@ -188,6 +191,9 @@ static void interval_put(struct catalog_txn *txn, struct bytes repository, struc
     pack_string(&value, interval->to_actor);
     pack_string(&value, interval->to_promotion);
     tag_date_pack(&value, interval->date);
+    if (interval->from_holders.size > 0) {
+        pack_bin(&value, interval->from_holders);
+    }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_TAG_INTERVALS, table_key_view(&key), buffer_view(&value));
     buffer_release(&value);
@@ -204,6 +210,9 @@ static void interval_open(const struct command_context *context, struct bytes re
                                     .to_actor = BYTES_LITERAL(""),
                                     .to_promotion = BYTES_LITERAL("")};
 
+    if (context->promotion.size == 0) { /* A promotion has its own record of who asked for it. */
+        interval.from_holders = key_holders_of_command(context);
+    }
     interval_put(context->txn, repository, tag, &interval);
 }
 

@@ -328,7 +328,7 @@ static void end_waits(const struct command_context *context, const struct put_bo
 static bool admit_pushed(const struct command_context *context, const struct put_body *put,
                          struct outcome *outcome)
 {
-    struct image_origin origin = origin_of_action(context->txn, context->actor, context->origin);
+    struct image_origin origin = origin_of_action(context);
     struct manifest_record facts = put->facts;
     struct buffer packed;
     bool is_admitted;

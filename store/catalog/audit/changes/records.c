@@ -332,6 +332,9 @@ static void show_robot_key(struct shown *out, struct bytes key, struct bytes val
     robot_key_unpack(key, value, &robot_key);
     buffer_append(&out->object, robot_key.owner);
     out->fields = key_times_json(out->txn, robot_key.made_ms, robot_key.ends_ms);
+    if (robot_key.receiver.size > 0) {
+        json_object_set_new(out->fields, "receiver", record_text(robot_key.receiver));
+    }
 }
 
 static void show_key(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
