@@ -18,14 +18,13 @@ void cli_print_pattern_note(const json_t *note)
 {
     static json_t *printed;
     const char *message = json_member_string(note, "message");
-    bool is_warning = json_is_true(json_object_get(note, "warning"));
 
     if (message == NULL || json_object_get(printed, message) != NULL ||
-        (!is_warning && (hides_counts || cli_is_quiet() || cli_wants_data()))) {
+        !json_is_true(json_object_get(note, "warning"))) {
         return;
     }
     printed = printed != NULL ? printed : json_object();
     json_object_set_new(printed, message, json_true());
     (void)fflush(stdout);
-    cli_note("%s%s", is_warning ? "warning: " : "", message);
+    cli_note("warning: %s", message);
 }

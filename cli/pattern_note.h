@@ -5,8 +5,8 @@
 
 /* What the server says about the repository patterns of a change (node/api/pattern_matches.h). */
 
-/* Print a note on stderr, unless this process has printed it already, as for a dry run before the
- * change. With -q and -o, only warnings are printed. note is borrowed, and may be NULL. */
+/* Print a warning on stderr, unless this process has printed it already, as for a dry run before
+ * the change. note is borrowed, and may be NULL. */
 void cli_print_pattern_note(const json_t *note);
 /* For a command whose whole output is a new key: print only warnings, unless stderr is a terminal.
  * Scripts that capture both streams would take a note for a part of the key. */

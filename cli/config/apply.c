@@ -25,10 +25,11 @@ struct applying {
     const struct cli_args *args;
     const struct config_choice *choice;
     struct config_files files;
-    json_t *plan;     /* The server's answer. */
-    json_t *changes;  /* The plan's changes, in the words that the user knows. */
-    json_t *warnings; /* Sentences. */
-    long status;      /* The status of the last reply. */
+    json_t *plan;      /* The server's answer. */
+    json_t *changes;   /* The plan's changes, in the words that the user knows. */
+    json_t *leftovers; /* In the same words: settings that the files lack, but that stay. */
+    json_t *warnings;  /* Sentences. */
+    long status;       /* The status of the last reply. */
 };
 
 static void applying_release(struct applying *applying)
@@ -36,6 +37,7 @@ static void applying_release(struct applying *applying)
     config_files_release(&applying->files);
     json_decref(applying->plan);
     json_decref(applying->changes);
+    json_decref(applying->leftovers);
     json_decref(applying->warnings);
 }
 
@@ -66,10 +68,15 @@ static void explain_refusal(const struct applying *applying, const json_t *answe
 /* Without a plan, this asks for one; with it, for its changes. */
 static struct cli_call call_of(const struct applying *applying, const char *path)
 {
+    json_t *skipped = applying->files.skipped;
+
     return (struct cli_call){"POST", path,
-                             json_pack("{s:O, s:b, s:O*}", "settings", applying->files.settings,
-                                       "prune", (int)applying->choice->prunes, "revision",
-                                       json_object_get(applying->plan, "revision"))};
+                             json_pack("{s:O, s:b, s:O*, s:O*, s:O*}", "settings",
+                                       applying->files.settings, "prune",
+                                       (int)applying->choice->prunes, "skipped",
+                                       json_object_size(skipped) > 0 ? skipped : NULL, "revision",
+                                       json_object_get(applying->plan, "revision"), "digest",
+                                       json_object_get(applying->plan, "digest"))};
 }
 
 static int post(struct applying *applying, const char *path, json_t **answer)
@@ -85,6 +92,21 @@ static int post(struct applying *applying, const char *path, json_t **answer)
     applying->status = reply.status;
     *answer = code == CLI_OK ? json_incref(reply.body) : NULL;
     cli_reply_release(&reply);
+    return code;
+}
+
+/* A cluster whose plans have no digest has no owners either, and would refuse "skipped". */
+static int settle_skipped(struct applying *applying)
+{
+    struct applying probe = {
+        applying->args, &(struct config_choice){}, {.settings = json_object()}};
+    int code = post(&probe, PATH, &probe.plan);
+
+    if (json_object_get(probe.plan, "digest") == NULL) {
+        json_object_clear(applying->files.skipped);
+    }
+    applying->status = probe.status;
+    applying_release(&probe);
     return code;
 }
 
@@ -134,6 +156,45 @@ static void note_kept(const json_t *plan)
     }
 }
 
+static void note_spared(const json_t *plan)
+{
+    const json_t *owners = json_object_get(plan, "prunes_only");
+    struct buffer text;
+
+    if (json_array_size(owners) == 0) {
+        return;
+    }
+    buffer_init(&text, SIZE_MAX / 8);
+    for (size_t i = 0; i < json_array_size(owners); i++) {
+        struct bytes owner = json_bytes(json_array_get(owners, i));
+
+        buffer_append_string(&text, i > 0 ? ", " : "");
+        buffer_append(&text, owner.size > 0 ? owner : BYTES_LITERAL("no owner"));
+    }
+    cli_note("--prune covers only the owners in the files: %s", buffer_string(&text));
+    buffer_release(&text);
+}
+
+/* The caller owns the sentence. */
+static json_t *leftover_text(const json_t *leftover)
+{
+    const char *noun = cli_text(leftover, "kind"), *name = cli_text(leftover, "name");
+    const char *colon = strchr(name, ':');
+    char command[512];
+
+    if (strcmp(noun, "link") == 0 && colon != NULL) { /* The option takes issuers, too. */
+        snprintf(command, sizeof command, "user unlink %s --directory %.*s", colon + 1,
+                 (int)(colon - name), name);
+    } else if (form_kind_find(noun) == &form_kinds[KIND_BUCKET]) {
+        snprintf(command, sizeof command, "%s delete", noun);
+    } else {
+        snprintf(command, sizeof command, "%s delete %s", noun, name);
+    }
+    return json_sprintf("%s %s is not in the files, and --prune does not remove it: add it there, "
+                        "or run: caisson %s",
+                        noun, name, command);
+}
+
 /* code: the result of reading the files. */
 static int plan_files(struct applying *applying, int code)
 {
@@ -141,10 +202,17 @@ static int plan_files(struct applying *applying, int code)
     if (code == CLI_OK) {
         code = config_check_files(&applying->files);
     }
+    if (code == CLI_OK && json_object_size(applying->files.skipped) > 0) {
+        code = settle_skipped(applying);
+    }
     code = code != CLI_OK ? code : post(applying, PATH, &applying->plan);
     if (code == CLI_OK) {
         applying->changes = in_new_words(json_object_get(applying->plan, "changes"));
-        note_kept(cli_wants_data() ? NULL : applying->plan); /* The data has them. */
+        applying->leftovers = in_new_words(json_object_get(applying->plan, "leftovers"));
+    }
+    if (code == CLI_OK && !cli_wants_data()) { /* The data says the same. */
+        note_kept(applying->plan);
+        note_spared(applying->plan);
     }
     return code;
 }
@@ -152,6 +220,17 @@ static int plan_files(struct applying *applying, int code)
 static int make_plan(struct applying *applying)
 {
     return plan_files(applying, config_files_read(applying->choice, &applying->files));
+}
+
+static void print_differences(const struct applying *applying)
+{
+    cli_difference_print(stdout, applying->changes);
+    for (size_t i = 0; i < json_array_size(applying->leftovers); i++) {
+        json_t *text = leftover_text(json_array_get(applying->leftovers, i));
+
+        cli_line("! %s", json_string_value(text));
+        json_decref(text);
+    }
 }
 
 int config_diff(const struct cli_args *args, const struct config_choice *choice)
@@ -162,15 +241,18 @@ int config_diff(const struct cli_args *args, const struct config_choice *choice)
     if (code == CLI_FAILED) { /* 1 means that there are differences. */
         code = applying.status == 401 ? CLI_BLOCKED : CLI_USAGE;
     } else if (code == CLI_OK) {
-        code = json_array_size(applying.changes) == 0 ? CLI_OK : CLI_FAILED;
+        code = json_array_size(applying.changes) + json_array_size(applying.leftovers) == 0
+                   ? CLI_OK
+                   : CLI_FAILED;
         if (cli_wants_data()) {
             cli_print_data(applying.plan);
         } else if (cli_is_quiet()) {
             documents_print_names(applying.changes);
+            documents_print_names(applying.leftovers);
         } else if (code == CLI_OK) {
             cli_line(IS_CURRENT);
         } else {
-            cli_difference_print(stdout, applying.changes);
+            print_differences(&applying);
         }
     }
     applying_release(&applying);
@@ -307,7 +389,8 @@ static int report(const struct applying *applying, json_t *answer)
     } else if (cli_is_quiet()) {
         documents_print_names(changes);
     } else if (n + n_waiting == 0) {
-        cli_line(IS_CURRENT);
+        cli_line("%s", json_array_size(applying->leftovers) > 0 ? "There is nothing to apply."
+                                                                : IS_CURRENT);
     } else if (applying->args->is_dry_run) {
         cli_line("This was a dry run: nothing was changed.");
     } else {
@@ -331,6 +414,10 @@ static int make_changes(struct applying *applying)
     }
     config_effects_on_promotions(args->client, applying->files.settings, applying->plan,
                                  applying->warnings);
+    for (size_t i = 0; i < json_array_size(applying->leftovers); i++) {
+        json_array_append_new(applying->warnings,
+                              leftover_text(json_array_get(applying->leftovers, i)));
+    }
     asks = destroys && cli_asks(args);
     if (asks || (!cli_wants_data() && !cli_is_quiet())) {
         cli_difference_print(asks ? stderr : stdout, applying->changes);

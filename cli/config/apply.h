@@ -8,7 +8,7 @@
 
 /* Changes the cluster's settings to those of files:
  *
- *   read --> plan --> (try it, and ask) --> one entry of the log, if the plan is still current
+ *   read --> plan --> (try it, and ask) --> one entry of the log, if the changes are still those
  *                          `--> --dry-run: show, and stop
  *
  * Functions return the exit code. */

@@ -12,6 +12,8 @@
 #include "node/api/forms/documents.h"
 #include "node/api/forms/form.h"
 
+#include <stdio.h>
+
 /* `caisson apply` and `caisson config ...`: the settings of a cluster as files. */
 
 #define FILES {0, 1, "specify the files with -f FILE, -f DIR, or -f - for standard input"}
@@ -68,11 +70,15 @@ static const char *const apply_usage =
     "remote, mirror, virtual, signing-key, webhook, bucket, retention, scanner,\n"
     "exception, site, quota, cache, replication, gc. For quota, cache, replication\n"
     "and gc, the name is a repository pattern. \"caisson NOUN show NAME -o yaml\" and\n"
-    "\"caisson config export\" print such documents. Pipelines, links and the bucket\n"
-    "are never pruned.\n"
+    "\"caisson config export\" print such documents.\n"
+    "\n"
+    "--prune removes only settings whose owner occurs in the files, and that you may\n"
+    "change. Settings without an owner are removed if the files have no owner at all,\n"
+    "or have a user or group with admin:**. Pipelines, links and the bucket are never\n"
+    "pruned. The command fails if it would remove your own access.\n"
     "\n"
     "Exit codes: 0 done, 3 a change is waiting for a pipeline's approvers, 4 someone\n"
-    "else changed the settings in the meantime, 64 the files are invalid.\n"
+    "else changed the same settings in the meantime, 64 the files are invalid.\n"
     "\n"
     "Example:\n"
     "  caisson apply -f settings --prune --dry-run\n";
@@ -101,8 +107,9 @@ static const char *const diff_usage =
     "  --kind KIND       only this kind; may be repeated\n"
     "  --prune           also show what `caisson apply --prune` would remove\n"
     "\n"
-    "Shows what caisson apply would change. With --prune --kind all, it finds every\n"
-    "change that was made manually since an export.\n"
+    "Shows what caisson apply would change. It needs only the permission audit. With\n"
+    "--prune --kind all, it finds what was changed manually since an export. That\n"
+    "includes settings that apply cannot remove, such as pipelines.\n"
     "\n"
     "Exit codes: 0 no differences, 1 differences, 2 the login was rejected, 64 the\n"
     "files are invalid.\n"
@@ -125,9 +132,9 @@ static const char *const export_usage =
     "  --to DIR      write a file for each kind, and replace an earlier export\n"
     "  --kind KIND   only this kind, such as group; may be repeated\n"
     "\n"
-    "Prints all cluster settings as YAML that `caisson apply` reads. You can keep the\n"
-    "output in Git, or use it to set up another cluster. Passwords and secret keys\n"
-    "are not included, and URLs of webhooks and gates end after the host.\n"
+    "Prints the settings that you may read, as YAML for `caisson apply`. You can keep\n"
+    "the output in Git, or use it to set up another cluster. Passwords and secret\n"
+    "keys are not included, and URLs of webhooks and gates end after the host.\n"
     "\n"
     "Example:\n"
     "  caisson config export --to settings\n";
@@ -199,6 +206,10 @@ static int run_export(const struct cli_args *args)
     int code = cli_fetch(args->client, &call, &answer);
 
     code = code != CLI_OK ? code : export_settings(json_object_get(answer, "settings"), folder);
+    if (code == CLI_OK && json_is_true(json_object_get(answer, "partial")) && !cli_is_quiet()) {
+        (void)fflush(stdout);
+        cli_note("this export has only the settings of your teams: all settings need audit:**");
+    }
     json_decref(answer);
     if (code != CLI_OK || folder == NULL) {
         return code;

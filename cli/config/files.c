@@ -288,6 +288,20 @@ static enum error find_kind(const json_t *document, const struct form_kind **out
     return *out != NULL && strcmp((*out)->noun, noun) == 0 ? OK : refuse_kind(noun, why);
 }
 
+/* --kind must not make a team's files look like the cluster's (node/api/config/prune.h). */
+static void skip_document(struct reading *reading, const struct form_kind *kind,
+                          const json_t *document)
+{
+    bool tells = kind == &form_kinds[KIND_USER] || form_field_find(kind->fields, "owner") != NULL;
+    struct reason unused;
+    json_t *object = NULL;
+
+    if (reading->choice->prunes && tells && form_read(kind, document, &object, &unused) == OK) {
+        json_array_append(member_of(reading->out->skipped, kind->list, json_array()), object);
+    }
+    json_decref(object);
+}
+
 /* False: after a message. */
 static bool take_document(struct reading *reading, json_t *written, const json_t *typed)
 {
@@ -299,7 +313,11 @@ static bool take_document(struct reading *reading, json_t *written, const json_t
         return false;
     }
     form_convert_scalars(kind->fields, written, typed);
-    return !config_is_chosen(reading->choice, kind->noun) || take_object(reading, kind, written);
+    if (!config_is_chosen(reading->choice, kind->noun)) {
+        skip_document(reading, kind, written);
+        return true;
+    }
+    return take_object(reading, kind, written);
 }
 
 /* --- files of other programs ------------------------------------------------------------------ */
@@ -487,7 +505,8 @@ int config_files_read(const struct config_choice *choice, struct config_files *o
 {
     struct reading reading = {.choice = choice, .out = out};
 
-    *out = (struct config_files){.settings = json_object(), .places = json_object()};
+    *out = (struct config_files){
+        .settings = json_object(), .skipped = json_object(), .places = json_object()};
     for (size_t i = 0; i < choice->paths.n; i++) {
         if (!read_path(&reading, choice->paths.items[i])) {
             return CLI_USAGE;
@@ -516,5 +535,6 @@ int config_files_read(const struct config_choice *choice, struct config_files *o
 void config_files_release(struct config_files *files)
 {
     json_decref(files->settings);
+    json_decref(files->skipped);
     json_decref(files->places);
 }

@@ -21,6 +21,7 @@ struct config_choice {
 
 struct config_files {
     json_t *settings; /* For /api/v1/config: {"groups": [...], ...}. */
+    json_t *skipped;  /* With prunes: those of other kinds that tell whose files these are. */
     json_t *places;   /* {"groups": {"web": "teams.yaml, document 2"}}, for messages. */
 };
 

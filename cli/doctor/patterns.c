@@ -12,7 +12,6 @@ constexpr unsigned SHOWN_MAX =
 void patterns_find(const json_t *answer, struct findings *out)
 {
     int64_t n_more = json_member_int(answer, "omitted", 0);
-    int64_t n_unchecked = json_member_int(answer, "unchecked", 0);
     const json_t *entry;
     size_t i;
 
@@ -35,11 +34,5 @@ void patterns_find(const json_t *answer, struct findings *out)
                      "%" PRId64
                      " more patterns match no repository: see GET /api/v1/unmatched-patterns",
                      n_more);
-    }
-    if (n_unchecked > 0) {
-        findings_add(out, FINDING_GOOD, "patterns",
-                     "%" PRId64 " can match, but were not compared with the repositories, because "
-                     "that would take too long",
-                     n_unchecked);
     }
 }

@@ -6,7 +6,7 @@
 struct findings;
 
 /* Judge the answer of /api/v1/unmatched-patterns. A protective setting that can never match is a
- * problem. The others are notes, because their repositories may not have been pushed yet. */
+ * problem. The others are notes, because they are only likely to be mistakes. */
 void patterns_find(const json_t *answer, struct findings *out);
 
 #endif

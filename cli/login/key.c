@@ -10,7 +10,6 @@
 #include "cli/id_argument.h"
 #include "cli/login/login_sign_on.h"
 #include "cli/output.h"
-#include "cli/pattern_note.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "store/catalog/access/account_name.h"
@@ -194,7 +193,6 @@ static int run_create(const struct cli_args *args)
         args->items[0],
         .print = print_secret};
 
-    cli_hide_pattern_counts();
     cli_add_text(change.call.body, "name", args->items[0]);
     cli_add_text(change.call.body, "expires", given.life);
     if (cli_add_grants(change.call.body, "limits", &given.limits) != CLI_OK) {

@@ -20,103 +20,83 @@ constexpr unsigned WORK_OF_RIGHTS =
 constexpr unsigned HEADERS_SIZE =
     2048; /* By default, nginx takes 4 KiB for all headers of an answer. */
 
-void pattern_counter_init(struct pattern_counter *counter, const struct exchange *exchange,
-                          struct catalog_txn *txn)
+void pattern_search_init(struct pattern_search *search, const struct exchange *exchange,
+                         struct catalog_txn *txn)
 {
-    *counter = (struct pattern_counter){
+    *search = (struct pattern_search){
         .txn = txn, .sees_all = exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE)};
-    exchange_view_access(exchange, txn, &counter->access);
+    exchange_view_access(exchange, txn, &search->access);
 }
 
-/* False: the limit of work was reached. */
-static bool count(struct pattern_counter *counter, struct bytes glob, size_t most, size_t *n)
+/* Also false once the search is cut. */
+static bool has_match(struct pattern_search *search, struct bytes glob)
 {
     struct bytes prefix = repository_glob_prefix(glob), name;
 
-    *n = 0;
-    REPOSITORY_FOR_EACH_UNDER (name, counter->txn, prefix) {
-        if (++counter->work > WORK_MAX) {
+    REPOSITORY_FOR_EACH_UNDER (name, search->txn, prefix) {
+        if (++search->work > WORK_MAX) {
+            search->is_cut = true;
             return false;
         }
         if (repository_glob_match(glob, name)) {
-            counter->work += counter->sees_all ? 0 : WORK_OF_RIGHTS;
-            *n += counter->sees_all || access_view_may(&counter->access, ACTION_PULL, name);
+            if (search->sees_all || access_view_may(&search->access, ACTION_PULL, name)) {
+                return true;
+            }
+            search->work += WORK_OF_RIGHTS;
         }
-        /* Without a star, only the first name can be equal. */
-        if (*n == most || prefix.size == glob.size) {
+        if (prefix.size == glob.size) { /* Without a star, only the first name can be equal. */
             break;
         }
     }
-    return true;
+    return false;
 }
 
-/* People write a folder's name, or one star, for everything below it. False: that wider pattern
- * matches nothing either. */
-static bool find_wider(struct pattern_counter *counter, struct bytes glob,
-                       char wider[NAME_MAX_SIZE + 1])
+/* People write a folder's name, or one star, for everything below it. False: nothing is wider. */
+static bool widen(struct bytes glob, char wider[NAME_MAX_SIZE + 1])
 {
     const char *more = glob.data[glob.size - 1] == '*' ? "*" : "/**";
-    size_t n;
 
-    if (glob.size + strlen(more) > NAME_MAX_SIZE ||
-        (glob.size > 1 && memcmp(glob.data + glob.size - 2, "**", 2) == 0)) {
+    if (glob.size + strlen(more) > NAME_MAX_SIZE || bytes_ends_with(glob, BYTES_LITERAL("**"))) {
         return false;
     }
     snprintf(wider, NAME_MAX_SIZE + 1, BYTES_FMT "%s", BYTES_ARG(glob), more);
-    return count(counter, bytes_of_string(wider), 1, &n) && n > 0;
+    return true;
 }
 
-static json_t *note_json(struct bytes glob, json_t *matches_taken, bool is_warning,
-                         json_t *message_taken)
+json_t *pattern_note(struct pattern_search *search, struct bytes glob, const char *problem)
 {
-    return json_pack("{s:o, s:o, s:b, s:o}", "pattern", json_of_text(glob), "matches",
-                     matches_taken, "warning", is_warning, "message", message_taken);
-}
-
-json_t *pattern_note(struct pattern_counter *counter, struct bytes glob, const char *problem,
-                     size_t most)
-{
-    const char *which = counter->sees_all ? "" : " that you can see";
     char wider[NAME_MAX_SIZE + 1];
-    size_t n;
+    json_t *message;
 
     if (problem != NULL) {
-        return note_json(glob, json_integer(0), true, json_of_text(bytes_of_string(problem)));
+        message = json_of_text(bytes_of_string(problem));
+    } else if (widen(glob, wider) && !has_match(search, glob) &&
+               has_match(search, bytes_of_string(wider))) {
+        message = json_sprintf(BYTES_FMT " matches no repository%s: did you mean %s?",
+                               BYTES_ARG(glob), search->sees_all ? "" : " that you can see", wider);
+    } else {
+        return NULL;
     }
-    if (!count(counter, glob, most, &n)) {
-        return note_json(glob, json_null(), false,
-                         json_sprintf("the repositories of " BYTES_FMT " were not counted, because "
-                                      "that would take too long",
-                                      BYTES_ARG(glob)));
-    }
-    if (n == 0 && find_wider(counter, glob, wider)) {
-        return note_json(glob, json_integer(0), true,
-                         json_sprintf(BYTES_FMT " now matches no repository%s: did you mean %s?",
-                                      BYTES_ARG(glob), which, wider));
-    }
-    return note_json(glob, json_integer((json_int_t)n), false,
-                     json_sprintf(BYTES_FMT " now matches %zu repositor%s%s", BYTES_ARG(glob), n,
-                                  n == 1 ? "y" : "ies", which));
+    return json_pack("{s:o, s:i, s:b, s:o}", "pattern", json_of_text(glob), "matches", 0, "warning",
+                     true, "message", message);
 }
 
 json_t *pattern_notes(const struct exchange *exchange, struct catalog_txn *txn, json_t *seen)
 {
-    json_t *warnings = json_array(), *others = json_array(), *problem;
-    struct pattern_counter counter;
+    json_t *notes = json_array(), *problem;
+    struct pattern_search search;
     const char *glob;
 
-    pattern_counter_init(&counter, exchange, txn);
+    pattern_search_init(&search, exchange, txn);
     json_object_foreach(seen, glob, problem)
     {
-        json_t *note =
-            pattern_note(&counter, bytes_of_string(glob), json_string_value(problem), SIZE_MAX);
+        json_t *note = pattern_note(&search, bytes_of_string(glob), json_string_value(problem));
 
-        json_array_append_new(json_is_true(json_object_get(note, "warning")) ? warnings : others,
-                              note);
+        if (note != NULL) {
+            json_array_append_new(notes, note);
+        }
     }
-    json_array_extend(warnings, others);
-    json_decref(others);
-    return warnings;
+    return notes;
 }
 
 void pattern_notes_set_headers(struct exchange *exchange, const json_t *notes)
@@ -132,9 +112,8 @@ void pattern_notes_set_headers(struct exchange *exchange, const json_t *notes)
             exchange_set_header(exchange, PATTERN_HEADER, "%s", text);
         } else {
             exchange_set_header(exchange, PATTERN_HEADER,
-                                "{\"warning\":%s,\"message\":\"%zu more patterns are not shown; "
-                                "caisson doctor lists those that match nothing\"}",
-                                json_is_true(json_object_get(note, "warning")) ? "true" : "false",
+                                "{\"warning\":true,\"message\":\"%zu more patterns are not shown; "
+                                "caisson doctor lists them\"}",
                                 n - i);
         }
         free(text);

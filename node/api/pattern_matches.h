@@ -7,9 +7,10 @@
 #include <jansson.h>
 #include <stddef.h>
 
-/* Counts the repositories that patterns match now, among those that the caller may pull from. Only
- * names with a pattern's fixed prefix are read. This may run on a worker's loop, so the work for
- * one request is limited; patterns beyond the limit are reported as not counted. */
+/* Warnings about patterns that are probably mistakes: they can never match, or they match no
+ * repository although a slightly wider one would. Only repositories that the caller may pull from
+ * count. This may run on a worker's loop, so the work for one request is limited, and patterns
+ * beyond the limit get no warning. */
 
 #define PATTERN_HEADER "X-Pattern"
 
@@ -17,23 +18,22 @@ struct catalog_txn;
 struct exchange;
 
 /* Lasts as long as its transaction, and needs no release. */
-struct pattern_counter {
+struct pattern_search {
+    bool is_cut; /* The limit of work was reached. */
+    /* Private. */
     struct catalog_txn *txn;
     struct access_view access;
     bool sees_all;
     size_t work; /* Done so far, in names that were read. */
 };
 
-void pattern_counter_init(struct pattern_counter *counter, const struct exchange *exchange,
-                          struct catalog_txn *txn);
-/* {"pattern", "matches", "warning", "message"}, which the caller owns. problem: why the pattern can
- * never match; NULL: it can. Counting stops at `most`. "matches" is null if it was not counted.
- * "warning" is true if the pattern is probably a mistake. */
-json_t *pattern_note(struct pattern_counter *counter, struct bytes glob, const char *problem,
-                     size_t most);
+void pattern_search_init(struct pattern_search *search, const struct exchange *exchange,
+                         struct catalog_txn *txn);
+/* {"pattern", "matches": 0, "warning": true, "message"}, which the caller owns. NULL: there is
+ * nothing to warn of. problem: why the pattern can never match; NULL: it can. */
+json_t *pattern_note(struct pattern_search *search, struct bytes glob, const char *problem);
 
-/* A new list with the note of each pattern that setting_patterns_check() has seen (NULL: none).
- * Warnings come first. */
+/* A new list with the notes of the patterns that setting_patterns_check() has seen (NULL: none). */
 json_t *pattern_notes(const struct exchange *exchange, struct catalog_txn *txn, json_t *seen);
 /* Send each of these notes as a PATTERN_HEADER, as far as proxies have room for them. */
 void pattern_notes_set_headers(struct exchange *exchange, const json_t *notes);

@@ -108,7 +108,7 @@ static void warn_of_command(struct catalog_txn *txn, struct bytes command,
         name = unpack_string(&in, PIPELINE_NAME_MAX);
         warn_of_document(txn, name, unpack_string(&in, PIPELINE_SIZE_MAX), warnings);
     } else if (kind == COMMAND_SETTINGS_BUNDLE) {
-        unpack_array_of(&in, 2);
+        (void)unpack_array(&in);
         unpack_skip(&in);
         for (size_t n = unpack_array(&in); n > 0; n--) {
             warn_of_command(txn, unpack_bin(&in, body.size), warnings);

@@ -246,21 +246,28 @@ static void find_rule(void *has_rule, struct bytes through, struct bytes grants)
     }
 }
 
-enum error leavers_check(struct catalog_txn *txn, json_t *changed, struct bytes group,
-                         struct reason *why)
+bool leavers_are_judged(struct catalog_txn *txn, struct bytes group)
 {
     struct group_record record;
     struct group_subject text;
-    struct future future;
-    struct bytes member;
-    enum error error = OK;
     bool has_rule = false;
-    json_t *outside;
 
     if (catalog_group(txn, group, &record) == OK) {
         subject_walk(txn, subject_of_group(group, &text), find_rule, &has_rule);
     }
-    if (!has_rule) {
+    return has_rule;
+}
+
+enum error leavers_check(struct catalog_txn *txn, json_t *changed, struct bytes group,
+                         struct reason *why)
+{
+    struct group_record record;
+    struct future future;
+    struct bytes member;
+    enum error error = OK;
+    json_t *outside;
+
+    if (!leavers_are_judged(txn, group) || catalog_group(txn, group, &record) != OK) {
         return OK;
     }
     future = (struct future){txn, changed, json_object(), json_object()};

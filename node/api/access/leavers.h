@@ -18,5 +18,7 @@ struct catalog_txn;
  * whole object as the API shows it, or null if it is deleted. It must have the group. */
 enum error leavers_check(struct catalog_txn *txn, json_t *changed, struct bytes group,
                          struct reason *why);
+/* Do deny rules apply to the group? Then leavers_check() depends on other groups and accounts. */
+bool leavers_are_judged(struct catalog_txn *txn, struct bytes group);
 
 #endif

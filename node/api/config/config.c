@@ -1,6 +1,7 @@
 #include "node/api/config/config.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/json_span.h"
@@ -8,6 +9,7 @@
 #include "base/text/document.h"
 #include "node/api/bucket/bucket.h"
 #include "node/api/config/config_plan.h"
+#include "node/api/config/config_rights.h"
 #include "node/api/config/kinds.h"
 #include "node/api/config/unmatched.h"
 #include "node/api/forms/documents.h"
@@ -15,6 +17,7 @@
 #include "node/api/forms/yaml_write.h"
 #include "node/api/lint.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/scans/exception_reach.h"
 #include "node/api/scans/exceptions.h"
@@ -23,12 +26,14 @@
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/background.h"
+#include "node/http/caller.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -36,6 +41,8 @@
 /* Whatever a GET can answer must fit in a POST. */
 constexpr unsigned CONFIG_SIZE_MAX = 8 * 1024 * 1024;
 constexpr unsigned CONFIG_VALUES_MAX = 2000000;
+/* How often a request makes its plan anew, because settings changed before its bundle arrived. */
+constexpr unsigned REPLANS_MAX = 32;
 
 static json_t *yaml_of(const json_t *documents)
 {
@@ -53,7 +60,8 @@ static json_t *yaml_of(const json_t *documents)
 }
 
 /* One kind, with all that an editor needs. */
-static enum error show_kind(struct api_call *call, struct bytes noun)
+static enum error show_kind(struct api_call *call, const struct config_rights *rights,
+                            struct bytes noun)
 {
     for (size_t i = 0; i < KINDS; i++) {
         const struct form_kind *form = &form_kinds[i];
@@ -63,7 +71,8 @@ static enum error show_kind(struct api_call *call, struct bytes noun)
         if (form->is_verbatim || form->part != NULL || !bytes_equal_string(noun, form->noun)) {
             continue;
         }
-        settings = json_pack("{s:o}", form->list, setting_handlers[i]->list(call->txn));
+        settings = json_pack("{s:o}", form->list,
+                             owned_list(call->txn, setting_handlers[i], &rights->reader));
         documents = documents_of(settings, form->noun, NULL);
         call->answer = json_pack("{s:I, s:o, s:{s:s, s:s, s:o}, s:o, s:o}", "revision",
                                  (json_int_t)catalog_settings_index(call->txn), "settings",
@@ -79,20 +88,32 @@ static enum error show_kind(struct api_call *call, struct bytes noun)
 static enum error config_show(struct api_call *call)
 {
     struct bytes noun = api_query(call, "kind");
+    struct config_rights rights;
+    enum error error = OK;
 
+    config_rights_open(&rights, call->exchange, call->txn);
     if (noun.size > 0) {
-        return show_kind(call, noun);
+        error = show_kind(call, &rights, noun);
+    } else {
+        call->answer = json_pack("{s:I, s:o}", "revision",
+                                 (json_int_t)catalog_settings_index(call->txn), "settings",
+                                 config_export(&rights));
     }
-    call->answer = json_pack("{s:I, s:o}", "revision",
-                             (json_int_t)catalog_settings_index(call->txn), "settings",
-                             config_export(call->txn));
-    return OK;
+    if (error == OK && !rights.reader.reads_all) {
+        json_object_set_new(call->answer, "partial", json_true());
+    }
+    config_rights_close(&rights);
+    return error;
 }
 
 /* --- POST ------------------------------------------------------------------------------------- */
 
 /*   plan --without a revision---------------------------------------> answer with the changes
- *     `--> one bundle with all commands --> the rest of long removals --^
+ *   ^ `--> one bundle with all commands --> the rest of long removals --^
+ *   `-- outdated --'
+ *
+ * A request that applies makes the plan again. It goes on if that is the plan that the client has
+ * seen, which the digest tells, or without one the revision.
  *
  * Removing a remote or a virtual repository may take several commands, of which the bundle only has
  * the first. The request and the current settings may both be large, so the plan is made on a
@@ -100,6 +121,7 @@ static enum error config_show(struct api_call *call)
 struct applying {
     struct config_plan plan;
     bool is_planned; /* The plan and the fields up to `answer` are set. */
+    unsigned n_replans;
     enum error plan_error;
     struct reason plan_why;
     bool has_revision; /* The request asks to apply the plan, not only to show it. */
@@ -156,13 +178,16 @@ static void note_results(struct config_plan *plan, struct bytes body)
 
 static enum error check_body(const json_t *body, struct reason *why)
 {
-    static const char *const allowed[] = {"settings", "prune", "revision", NULL};
+    static const char *const allowed[] = {"settings", "prune",  "skipped", "remove",
+                                          "revision", "digest", NULL};
     static const char place[] = "the request";
+    struct bytes digest = BYTES_NONE;
     int64_t revision = 0;
     bool prune = false;
     enum error error = document_check_members(body, place, allowed, NULL, why);
 
     error = error != OK ? error : document_bool(body, place, "prune", &prune, why);
+    error = error != OK ? error : document_text(body, place, "digest", &digest, why);
     return error != OK ? error
                        : document_int(body, place, "revision", 0, INT64_MAX, &revision, why);
 }
@@ -172,9 +197,19 @@ static enum error write_bundle(struct api_call *call, const struct config_plan *
     struct bytes *commands = memory_zero_array(plan->n + 1, sizeof *commands);
 
     for (size_t i = 0; i < plan->n; i++) {
-        commands[i] = buffer_view(&plan->steps[i].command);
+        const struct config_step *step = &plan->steps[i];
+
+        commands[i] = buffer_view(&step->command);
+        if (step->states_owner) {
+            exchange_state_owner(call->exchange, step->handler->owned, step->name,
+                                 json_member_bytes(step->after, "owner"));
+        }
     }
-    command_bundle(call->command, call->id, call->actor, plan->seen, commands, plan->n);
+    if (plan->is_narrow) {
+        command_narrow_bundle(call->command, call->id, call->actor, plan->seen, commands, plan->n);
+    } else {
+        command_bundle(call->command, call->id, call->actor, plan->seen, commands, plan->n);
+    }
     free(commands);
     return buffer_status(call->command) == OK
                ? OK
@@ -243,12 +278,21 @@ static void note_exceptions(const struct api_call *call, const json_t *settings,
         }
         if (gated == NULL) {
             gated = exception_gated_patterns(call->txn, settings);
+            exception_gated_keep_own(call, gated);
         }
         exception_note_reach(gated, json_member_bytes(step->after, "repositories"), notes);
         exception_note_id(step->after, json_member_bytes(step->after, "name"), notes);
         exception_note_expiry(step->after, agreed_time_ms(call->worker), notes);
     }
     json_decref(gated);
+}
+
+static json_t *digest_json(const struct config_plan *plan)
+{
+    struct digest digest;
+
+    config_plan_digest(plan, &digest);
+    return json_of_digest(&digest);
 }
 
 static json_t *answer_of(const struct api_call *call, const json_t *settings,
@@ -258,6 +302,16 @@ static json_t *answer_of(const struct api_call *call, const json_t *settings,
     json_t *answer = json_pack("{s:I, s:o}", "revision", (json_int_t)plan->seen, "changes",
                                config_plan_json(plan, as_documents));
 
+    /* The client sends it back, perhaps to another node, and older versions would refuse it. */
+    if (catalog_level(call->txn) >= LEVEL_12) {
+        json_object_set_new(answer, "digest", digest_json(plan));
+    }
+    if (json_array_size(plan->leftovers) > 0) {
+        json_object_set(answer, "leftovers", plan->leftovers);
+    }
+    if (plan->prunes_only != NULL) {
+        json_object_set(answer, "prunes_only", plan->prunes_only);
+    }
     if (json_array_size(plan->kept) > 0) {
         json_object_set(answer, "kept", plan->kept);
     }
@@ -270,26 +324,57 @@ static json_t *answer_of(const struct api_call *call, const json_t *settings,
     return answer;
 }
 
+/* A plan without changes passes: another job may just have applied the same files. */
+static enum error check_confirmed(const struct config_plan *plan, const json_t *body,
+                                  struct reason *why)
+{
+    const json_t *confirmed = json_object_get(body, "digest");
+    bool is_same = (uint64_t)json_member_int(body, "revision", 0) == plan->seen;
+
+    if (json_is_string(confirmed)) {
+        json_t *digest = digest_json(plan);
+
+        is_same = plan->n == 0 || json_equal(digest, confirmed);
+        json_decref(digest);
+    }
+    return is_same ? OK
+                   : fail(why, ERROR_CONFLICT,
+                          "someone else changed the settings in the meantime: review the "
+                          "differences again");
+}
+
+static enum error make_checked_plan(const struct api_call *call, const json_t *body)
+{
+    const struct config_request request = {.actor = call->actor,
+                                           .settings = json_object_get(body, "settings"),
+                                           .prunes = json_is_true(json_object_get(body, "prune")),
+                                           .skipped = json_object_get(body, "skipped"),
+                                           .remove = json_object_get(body, "remove")};
+    struct applying *applying = call->state;
+    struct reason *why = &applying->plan_why;
+    struct config_rights rights;
+    enum error error;
+
+    config_rights_open(&rights, call->exchange, call->txn);
+    error = config_plan_make(&rights, &request, &applying->plan, why);
+    applying->has_revision = json_object_get(body, "revision") != NULL;
+    if (error == OK && applying->has_revision) {
+        error = config_plan_check_rights(&applying->plan, &rights, why);
+        error = error != OK ? error : check_confirmed(&applying->plan, body, why);
+    }
+    config_rights_close(&rights);
+    return error;
+}
+
 static enum error make_plan(const struct api_call *call, const json_t *body)
 {
     struct applying *applying = call->state;
     const json_t *settings = json_object_get(body, "settings");
-    const json_t *revision = json_object_get(body, "revision");
-    struct reason *why = &applying->plan_why;
-    enum error error = check_body(body, why);
+    enum error error = check_body(body, &applying->plan_why);
 
-    if (error == OK) {
-        error = config_plan_make(call->txn, settings, json_is_true(json_object_get(body, "prune")),
-                                 call->actor, &applying->plan, why);
-    }
+    error = error != OK ? error : make_checked_plan(call, body);
     if (error != OK) {
         return error;
-    }
-    applying->has_revision = revision != NULL;
-    if (revision != NULL && (uint64_t)json_integer_value(revision) != applying->plan.seen) {
-        return fail(
-            why, ERROR_CONFLICT,
-            "someone else changed the settings in the meantime: review the differences again");
     }
     if (!exchange_is_dry_run(call->exchange)) {
         applying->answer = answer_of(call, settings, &applying->plan);
@@ -315,7 +400,7 @@ static void plan_run(struct exchange *exchange)
     struct catalog_txn txn;
     json_t *body = NULL;
 
-    forget_plan(applying); /* The plan from before a claim. */
+    forget_plan(applying); /* An earlier plan of this request. */
     memory_give_back(need_of(call));
     applying->plan_error = json_parse_foreign(call->text, CONFIG_SIZE_MAX, CONFIG_VALUES_MAX, &body,
                                               &applying->plan_why);
@@ -421,6 +506,11 @@ static enum error config_refused(struct api_call *call, const struct command_res
         plan->steps[applying->next].is_ending = false;
         return OK;
     }
+    if (bundle_is_outdated(result) && applying->n_replans++ < REPLANS_MAX) {
+        applying->is_planned = false;
+        call->starts_again = true;
+        return OK;
+    }
     if (place < 0 || (size_t)place >= plan->n) {
         return result->error;
     }
@@ -477,8 +567,8 @@ static enum error config_show_plan(struct api_call *call)
 }
 
 const struct route routes_config[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/config", ACCESS_ADMIN, .view = config_show, .is_long = true),
-    API_ROUTE(HTTP_POST_, "/api/v1/config", ACCESS_ADMIN, .body = API_BODY_TEXT,
+    API_ROUTE(HTTP_GET_, "/api/v1/config", ACCESS_REVIEW, .view = config_show, .is_long = true),
+    API_ROUTE(HTTP_POST_, "/api/v1/config", ACCESS_REVIEW, .body = API_BODY_TEXT,
               .body_max = CONFIG_SIZE_MAX, .state_size = sizeof(struct applying),
               .state_release = applying_release, .reads_first = true, .change = config_apply,
               .refused = config_refused, .tried = config_tried, .waits_for_all = true,

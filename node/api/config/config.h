@@ -11,7 +11,10 @@
  *                              {"revision": 812, "changes": [{"kind": "groups", "name": "web",
  *                              "action": "add" | "change" | "remove", "before", "after"}]}.
  *                              With the "revision" of such an answer, makes these changes,
- *                              all or none; 409 if settings have changed since */
+ *                              all or none; 409 if settings have changed since, or with its
+ *                              "digest" only if the changes would be others now
+ *
+ * Leads and auditors get their part of the settings (node/api/config/config_rights.h). */
 extern const struct route routes_config[];
 
 /* Read-only mode (store/catalog/content/read_only.h).

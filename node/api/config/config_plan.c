@@ -1,19 +1,24 @@
 #include "node/api/config/config_plan.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "node/api/access/leavers.h"
+#include "node/api/config/config_rights.h"
 #include "node/api/config/kinds.h"
+#include "node/api/config/prune.h"
 #include "node/api/mirrors/mirrors.h"
+#include "node/api/owned.h"
 #include "node/api/removals.h"
 #include "node/api/setting_patterns.h"
 #include "node/http/handler/propose.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -26,8 +31,10 @@
 
 struct planning {
     struct config_plan *plan;
+    const struct config_rights *rights;
     struct catalog_txn *txn;
     struct bytes actor;
+    struct prune_scope scope; /* It has no owner unless the request prunes. */
     struct command_id id;
     const json_t *all; /* All settings of the files. */
     const struct setting_handler *handler;
@@ -53,6 +60,8 @@ void config_plan_release(struct config_plan *plan)
     free(plan->steps);
     json_decref(plan->patterns);
     json_decref(plan->kept);
+    json_decref(plan->leftovers);
+    json_decref(plan->prunes_only);
     json_decref(plan->refused);
     *plan = (struct config_plan){};
 }
@@ -116,14 +125,27 @@ static json_t *without_secret(const struct form_kind *kind, json_t *object)
     return copy;
 }
 
-/* Do both give the same command? */
+static void set_owner(json_t *object, struct bytes owner)
+{
+    if (owner.size > 0) {
+        json_object_set_new(object, "owner", json_of_text(owner));
+    } else {
+        json_object_del(object, "owner");
+    }
+}
+
+/* Do both give the same command, apart from the owner? */
 static bool is_same(struct planning *planning, struct bytes name, json_t *before, json_t *after)
 {
     json_t *plain = without_secret(planning->kind, after);
     struct buffer a = {}, b = {};
     struct reason *why = planning->why, unused;
-    bool same = json_equal(before, plain);
+    bool same;
 
+    if (planning->handler->owned != OWNED_NONE) {
+        set_owner(plain, json_member_bytes(before, "owner"));
+    }
+    same = json_equal(before, plain);
     planning->why = &unused;
     if (!same) {
         same = write_command(planning, name, before, &a) == OK &&
@@ -146,44 +168,82 @@ static enum error refuse_more(struct reason *why)
 }
 
 /* Name the object that the error is about. */
-static void blame(struct planning *planning, const struct config_step *step)
+static void blame(struct config_plan *plan, const struct config_step *step, struct reason *why)
 {
     struct reason what;
 
     config_plan_step_name(step, &what);
-    reason_prefix(planning->why, "%s", what.text);
-    planning->plan->refused = config_plan_step_detail(step);
+    reason_prefix(why, "%s", what.text);
+    plan->refused = config_plan_step_detail(step);
 }
 
-/* Takes ownership of the objects. */
-static enum error add_step(struct planning *planning, enum config_action action, struct bytes name,
-                           json_t *before, json_t *after)
+/* Takes ownership of what the step has. */
+static enum error append_step(struct planning *planning, struct config_step *step)
 {
     struct config_plan *plan = planning->plan;
-    struct config_step step = {planning->handler, action, name, before, after, {}, false};
-    const struct pattern_scope scope = {planning->txn, planning->all};
-    enum error error = setting_patterns_check(&scope, planning->kind->list, after, before,
-                                              plan->patterns, planning->why);
 
-    error = error != OK ? error : write_command(planning, name, after, &step.command);
+    if (plan->n == BUNDLE_MAX) {
+        step_release(step);
+        return refuse_more(planning->why);
+    }
+    plan->steps = memory_resize_array(plan->steps, plan->n + 1, sizeof *plan->steps);
+    plan->steps[plan->n++] = *step;
+    return OK;
+}
+
+/* The step has no command yet, and its objects are borrowed. */
+static enum error add_step(struct planning *planning, struct config_step step)
+{
+    const struct pattern_scope scope = {planning->txn, planning->all};
+    enum error error = setting_patterns_check(&scope, planning->kind->list, step.after, step.before,
+                                              planning->plan->patterns, planning->why);
+
+    error = error != OK ? error : write_command(planning, step.name, step.after, &step.command);
     if (error == OK && buffer_status(&step.command) != OK) {
         error = fail(planning->why, ERROR_TOO_LARGE, "this is too large for one change");
     }
     if (error != OK) {
-        blame(planning, &step);
-    } else if (step.command.size > 0 && plan->n == BUNDLE_MAX) {
-        error = refuse_more(planning->why);
+        blame(planning->plan, &step, planning->why);
     }
-    if (error != OK || step.command.size == 0) { /* No command: the object stays. */
-        step_release(&step);
+    if (error != OK || (step.command.size == 0 && !step.states_owner)) { /* The object stays. */
+        buffer_release(&step.command);
         return error;
     }
-    if (after != NULL && planning->handler->conceal != NULL) {
-        planning->handler->conceal(planning->txn, name, after);
+    if (step.after != NULL && planning->handler->conceal != NULL) {
+        planning->handler->conceal(planning->txn, step.name, step.after);
     }
-    plan->steps = memory_resize_array(plan->steps, plan->n + 1, sizeof *plan->steps);
-    plan->steps[plan->n++] = step;
+    json_incref(step.before);
+    json_incref(step.after);
+    return append_step(planning, &step);
+}
+
+/* Leave in the step's new object the owner that it will have, or none. */
+static enum error settle_owner(struct planning *planning, struct config_step *step)
+{
+    struct bytes stored = json_member_bytes(step->before, "owner"), stated;
+
+    if (planning->handler->owned == OWNED_NONE) {
+        return OK;
+    }
+    if (owned_read_owner(planning->txn, step->after, &stated, planning->why) != OK) {
+        return ERROR_INVALID;
+    }
+    step->states_owner = stated.data != NULL &&
+                         (step->before == NULL || !bytes_equal(stated, stored));
+    set_owner(step->after, step->states_owner ? stated : stored);
     return OK;
+}
+
+/* Like add_step(), if only the owner differs. Without a command, a pipeline is not revised, and a
+ * change that waits for its vote stays. */
+static enum error add_owner_step(struct planning *planning, struct config_step step)
+{
+    struct bytes owner = json_member_bytes(step.after, "owner");
+
+    step.after = json_copy(json_incref(step.before));
+    set_owner(step.after, owner);
+    (void)!name_of(planning->kind, step.before, &step.name);
+    return append_step(planning, &step);
 }
 
 /* A mirror has its deny list among its tags. */
@@ -194,33 +254,48 @@ static json_t *deny_of(const json_t *object)
     return json_object_get(json_is_object(tags) ? tags : object, "deny");
 }
 
-static enum error plan_object(struct planning *planning, const char *key, json_t *after)
+/* *out is borrowed from planning->current. NULL: the object is new. */
+static enum error find_current(struct planning *planning, const char *key, json_t **out)
 {
-    json_t *before = json_object_get(planning->current, key);
-    const json_t *stated = deny_of(after);
-    struct bytes name;
+    enum error error;
 
-    (void)!name_of(planning->kind, after, &name);
-    if (before == NULL && planning->handler->hidden != NULL) {
-        before = planning->handler->hidden(planning->txn, name);
-        if (before != NULL) { /* planning->current owns it. */
-            json_object_set_new(planning->current, key, before);
-        }
-    }
-    if (removals_settle(planning->kind, before, after, BYTES_NONE, planning->why) != OK) {
-        blame(planning, &(struct config_step){.handler = planning->handler, .name = name});
-        return ERROR_INVALID;
-    }
-    if (stated == NULL && json_array_size(deny_of(after)) > 0) {
-        json_array_append_new(planning->plan->kept,
-                              json_pack("{s:s, s:o, s:O}", "kind", planning->kind->list, "name",
-                                        json_of_text(name), "deny", deny_of(after)));
-    }
-    if (before != NULL && is_same(planning, name, before, after)) {
+    *out = json_object_get(planning->current, key);
+    if (*out != NULL) {
         return OK;
     }
-    return add_step(planning, before != NULL ? CONFIG_CHANGE : CONFIG_ADD, name,
-                    json_incref(before), json_incref(after));
+    error = config_rights_find(planning->rights, planning->handler, bytes_of_string(key), out,
+                               planning->why);
+    if (*out != NULL) {
+        json_object_set_new(planning->current, key, *out);
+    }
+    return error;
+}
+
+static enum error plan_object(struct planning *planning, const char *key, json_t *after)
+{
+    struct config_step step = {.handler = planning->handler, .after = after};
+    bool has_deny = deny_of(after) != NULL;
+    enum error error = find_current(planning, key, &step.before);
+
+    (void)!name_of(planning->kind, after, &step.name);
+    if (error == OK) {
+        error = removals_settle(planning->kind, step.before, after, BYTES_NONE, planning->why);
+    }
+    error = error != OK ? error : settle_owner(planning, &step);
+    if (error != OK) {
+        blame(planning->plan, &step, planning->why);
+        return error;
+    }
+    if (!has_deny && json_array_size(deny_of(after)) > 0) {
+        json_array_append_new(planning->plan->kept,
+                              json_pack("{s:s, s:o, s:O}", "kind", planning->kind->list, "name",
+                                        json_of_text(step.name), "deny", deny_of(after)));
+    }
+    step.action = step.before != NULL ? CONFIG_CHANGE : CONFIG_ADD;
+    if (step.before != NULL && is_same(planning, step.name, step.before, after)) {
+        return step.states_owner ? add_owner_step(planning, step) : OK;
+    }
+    return add_step(planning, step);
 }
 
 /* --- one kind --------------------------------------------------------------------------------- */
@@ -323,41 +398,100 @@ static enum error plan_objects(struct planning *planning)
     return error;
 }
 
-static enum error plan_removals(struct planning *planning)
+static enum error plan_removal(struct planning *planning, json_t *before)
+{
+    struct config_step step = {planning->handler, CONFIG_REMOVE, .before = before};
+
+    (void)!name_of(planning->kind, before, &step.name);
+    return add_step(planning, step);
+}
+
+static void spare(struct planning *planning, struct bytes owner)
+{
+    struct config_plan *plan = planning->plan;
+    const char *key;
+    json_t *value;
+
+    if (plan->prunes_only == NULL && config_rights_manage(planning->rights, owner)) {
+        plan->prunes_only = json_array();
+        json_object_foreach(planning->scope.owners, key, value)
+        {
+            json_array_append_new(plan->prunes_only, json_string(key));
+        }
+    }
+}
+
+static enum error plan_pruning(struct planning *planning)
 {
     enum error error = OK;
     const char *key;
     json_t *before;
 
-    if (planning->handler->remove == NULL) {
-        return OK;
-    }
     json_object_foreach(planning->current, key, before)
     {
-        struct bytes name;
+        struct bytes owner = json_member_bytes(before, "owner");
+        enum prune_verdict verdict = prune_judge(&planning->scope, planning->handler, owner);
 
-        if (error == OK && json_object_get(planning->wanted, key) == NULL) {
-            (void)!name_of(planning->kind, before, &name);
-            error = add_step(planning, CONFIG_REMOVE, name, json_incref(before), NULL);
+        if (error != OK || json_object_get(planning->wanted, key) != NULL) {
+            continue;
+        }
+        if (verdict == PRUNE_REMOVE) {
+            error = plan_removal(planning, before);
+        } else if (verdict == PRUNE_SPARE) {
+            spare(planning, owner);
+        } else if (planning->kind->always == NULL) {
+            json_array_append_new(
+                planning->plan->leftovers,
+                json_pack("{s:s, s:s}", "kind", planning->kind->list, "name", key));
         }
     }
     return error;
 }
 
-static enum error plan_kind(struct planning *planning, const json_t *wanted, bool removes)
+/* Removals by name. planning->current loses them, so that none is planned twice. */
+static enum error plan_removals(struct planning *planning, const json_t *names)
 {
-    json_t *list = planning->handler->list(planning->txn);
-    enum error error = index_objects(planning, list, &planning->current);
+    enum error error = OK;
 
-    planning->wanted = NULL;
-    error = error != OK ? error : index_objects(planning, wanted, &planning->wanted);
-    if (error == OK) {
-        error = removes ? plan_removals(planning) : plan_objects(planning);
+    for (size_t i = 0; i < json_array_size(names) && error == OK; i++) {
+        const char *key = json_string_value(json_array_get(names, i));
+        json_t *before = key != NULL ? json_object_get(planning->current, key) : NULL;
+
+        if (before == NULL || planning->handler->remove == NULL ||
+            json_object_get(planning->wanted, key) != NULL) {
+            return fail(
+                planning->why, ERROR_INVALID,
+                "remove: %s, entry %zu: this must be the name of a setting that exists, can "
+                "be removed, and is not in settings",
+                planning->kind->list, i + 1);
+        }
+        error = plan_removal(planning, before);
+        json_object_del(planning->current, key);
     }
+    return error;
+}
+
+/* Release the indexes with close_kind(), also after an error. */
+static enum error open_kind(struct planning *planning, const struct setting_handler *handler)
+{
+    json_t *list = owned_list(planning->txn, handler, &planning->rights->reader);
+    enum error error;
+
+    planning->handler = handler;
+    planning->kind = handler->kind;
+    planning->wanted = NULL;
+    error = index_objects(planning, list, &planning->current);
+    json_decref(list);
+    return error != OK
+               ? error
+               : index_objects(planning, json_object_get(planning->all, handler->kind->list),
+                               &planning->wanted);
+}
+
+static void close_kind(struct planning *planning)
+{
     json_decref(planning->current);
     json_decref(planning->wanted);
-    json_decref(list);
-    return error;
 }
 
 /* --- members that leave groups ---------------------------------------------------------------- */
@@ -397,16 +531,88 @@ static enum error check_leavers(struct planning *planning)
             error = leavers_check(planning->txn, changed, step->name, planning->why);
         }
         if (error != OK) {
-            blame(planning, step);
+            blame(planning->plan, step, planning->why);
         }
     }
     json_decref(changed);
     return error;
 }
 
+/* Two plans could each rely on a deny rule from which the other one releases a member. */
+static bool depends_on_others(const struct planning *planning, const struct config_step *step)
+{
+    static const char *const keys[] = {"members", "outside"};
+
+    for (size_t k = 0; k < sizeof keys / sizeof keys[0] && is_of_group(step); k++) {
+        const json_t *members = json_object_get(step->before, keys[k]);
+
+        if (json_array_size(members) > 0 &&
+            !json_equal(members, json_object_get(step->after, keys[k]))) {
+            return leavers_are_judged(planning->txn, step->name);
+        }
+    }
+    return false;
+}
+
+static bool is_narrow(const struct planning *planning)
+{
+    for (size_t i = 0; i < planning->plan->n; i++) {
+        if (depends_on_others(planning, &planning->plan->steps[i])) {
+            return false;
+        }
+    }
+    return catalog_level(planning->txn) >= LEVEL_12;
+}
+
+/* --- the caller ------------------------------------------------------------------------------- */
+
+static enum error check_own_access(struct planning *planning)
+{
+    struct config_plan *plan = planning->plan;
+    json_t *groups = json_object();
+    enum error error = OK;
+
+    for (size_t i = 0; i < plan->n; i++) {
+        const struct config_step *step = &plan->steps[i];
+
+        if (step->action == CONFIG_REMOVE && is_of_group(step)) {
+            json_object_setn_new(groups, (const char *)step->name.data, step->name.size,
+                                 json_true());
+        }
+    }
+    for (size_t i = 0; i < plan->n && error == OK; i++) {
+        const struct config_step *step = &plan->steps[i];
+
+        if (step->action == CONFIG_REMOVE) {
+            error = prune_check_own_access(planning->txn, planning->actor, step->handler,
+                                           step->name, groups, planning->why);
+        }
+        if (error != OK) {
+            blame(plan, step, planning->why);
+        }
+    }
+    json_decref(groups);
+    return error;
+}
+
+enum error config_plan_check_rights(struct config_plan *plan, const struct config_rights *rights,
+                                    struct reason *why)
+{
+    for (size_t i = 0; i < plan->n; i++) {
+        const struct config_step *step = &plan->steps[i];
+
+        if (config_rights_check_change(rights, step->handler, step->before, step->after, why) !=
+            OK) {
+            blame(plan, step, why);
+            return ERROR_DENIED;
+        }
+    }
+    return OK;
+}
+
 /* --- all kinds -------------------------------------------------------------------------------- */
 
-static enum error check_kinds(const json_t *wanted, struct reason *why)
+static enum error check_kinds(const json_t *wanted, const char *member, struct reason *why)
 {
     const char *names[KINDS + 1] = {NULL};
     enum error error;
@@ -416,7 +622,7 @@ static enum error check_kinds(const json_t *wanted, struct reason *why)
     }
     if (!json_is_object(wanted)) {
         return fail(why, ERROR_INVALID,
-                    "settings must be lists grouped by kind, such as {\"groups\": [...]}");
+                    "%s must be lists grouped by kind, such as {\"groups\": [...]}", member);
     }
     error = document_check_members(wanted, "the settings", names, NULL, why);
     for (size_t i = 0; i < KINDS && error == OK; i++) {
@@ -429,11 +635,74 @@ static enum error check_kinds(const json_t *wanted, struct reason *why)
     return error;
 }
 
-enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool prune,
-                            struct bytes actor, struct config_plan *out, struct reason *why)
+static enum error check_request(const struct config_request *request, struct reason *why)
 {
-    struct planning planning = {.plan = out, .txn = txn, .actor = actor, .why = why};
-    enum error error = check_kinds(wanted, why);
+    enum error error = check_kinds(request->settings, "settings", why);
+
+    if (error == OK && request->skipped != NULL) {
+        error = check_kinds(request->skipped, "skipped", why);
+    }
+    return error == OK && request->remove != NULL ? check_kinds(request->remove, "remove", why)
+                                                  : error;
+}
+
+/* A client prunes what every cluster has by sending its bare default. Leave those out. */
+static void spare_defaults(json_t *all)
+{
+    FORM_KIND_FOR_EACH (kind) {
+        json_t *list = json_object_get(all, kind->list), *always, *others, *object;
+        size_t i;
+
+        if (kind->always == NULL || list == NULL) {
+            continue;
+        }
+        always = json_loads(kind->always, 0, NULL);
+        others = json_array();
+        json_array_foreach(list, i, object)
+        {
+            if (!json_equal(object, always)) {
+                json_array_append(others, object);
+            }
+        }
+        json_object_set_new(all, kind->list, others);
+        json_decref(always);
+    }
+}
+
+/* Objects come in the order of their kinds, and go in the reverse order. */
+static enum error plan_kinds(struct planning *planning, const struct config_request *request)
+{
+    enum error error = OK;
+
+    for (size_t i = 0; i < KINDS && error == OK; i++) {
+        if (json_array_size(json_object_get(planning->all, form_kinds[i].list)) > 0) {
+            error = open_kind(planning, setting_handlers[i]);
+            error = error != OK ? error : plan_objects(planning);
+            close_kind(planning);
+        }
+    }
+    for (size_t i = KINDS; i > 0 && error == OK; i--) {
+        const char *list = form_kinds[i - 1].list;
+        const json_t *names = json_object_get(request->remove, list);
+        /* Only kinds that the files themselves have are pruned. */
+        bool prunes = request->prunes && json_object_get(request->settings, list) != NULL;
+
+        if (prunes || names != NULL) {
+            error = open_kind(planning, setting_handlers[i - 1]);
+            error = error != OK ? error : plan_removals(planning, names);
+            error = error != OK || !prunes ? error : plan_pruning(planning);
+            close_kind(planning);
+        }
+    }
+    return error;
+}
+
+enum error config_plan_make(const struct config_rights *rights,
+                            const struct config_request *request, struct config_plan *out,
+                            struct reason *why)
+{
+    struct planning planning = {out, rights, rights->txn, request->actor, .why = why};
+    enum error error = check_request(request, why);
     json_t *all;
 
     *out = (struct config_plan){};
@@ -442,33 +711,52 @@ enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool 
     }
     out->patterns = json_object();
     out->kept = json_array();
-    planning.all = all = mirrors_with_remotes(txn, wanted);
+    out->leftovers = json_array();
+    out->seen = catalog_settings_index(rights->txn);
     command_id_make(&planning.id);
-    out->seen = catalog_settings_index(txn);
-    for (size_t i = 0; i < 2 * (size_t)KINDS && error == OK; i++) {
-        bool removes = i >= KINDS;
-        const json_t *list;
-
-        planning.handler = setting_handlers[removes ? 2 * (size_t)KINDS - 1 - i : i];
-        planning.kind = planning.handler->kind;
-        list = json_object_get(all, planning.kind->list);
-        /* Only kinds that the files themselves have are pruned. */
-        if (removes ? prune && json_object_get(wanted, planning.kind->list) != NULL
-                    : list != NULL) {
-            error = plan_kind(&planning, list, removes);
+    planning.all = all = mirrors_with_remotes(rights->txn, request->settings);
+    if (request->prunes) {
+        prune_scope_make(&planning.scope, rights, request->settings, request->skipped);
+        if (!prune_scope_has(&planning.scope, BYTES_NONE)) {
+            spare_defaults(all);
         }
     }
+    error = plan_kinds(&planning, request);
     error = error != OK ? error : check_leavers(&planning);
+    error = error != OK || rights->is_auditor ? error : check_own_access(&planning);
+    out->is_narrow = error == OK && is_narrow(&planning);
+    prune_scope_release(&planning.scope);
     json_decref(all);
     return error;
 }
 
-json_t *config_export(struct catalog_txn *txn)
+void config_plan_digest(const struct config_plan *plan, struct digest *out)
+{
+    struct hasher hasher;
+
+    hasher_init(&hasher, DIGEST_SHA256);
+    for (size_t i = 0; i < plan->n; i++) {
+        const struct config_step *step = &plan->steps[i];
+        const struct form_kind *kind = step->handler->kind;
+        json_t *change =
+            json_pack("[s, O?, o?]", kind->list, step->before, without_secret(kind, step->after));
+        char *text = json_dumps(change, JSON_COMPACT | JSON_SORT_KEYS);
+
+        CHECK(text != NULL);
+        hasher_update(&hasher, bytes_of_string(text));
+        free(text);
+        json_decref(change);
+    }
+    hasher_peek(&hasher, out);
+}
+
+json_t *config_export(const struct config_rights *rights)
 {
     json_t *all = json_object();
 
     for (size_t i = 0; i < KINDS; i++) {
-        json_object_set_new(all, form_kinds[i].list, setting_handlers[i]->list(txn));
+        json_object_set_new(all, form_kinds[i].list,
+                            owned_list(rights->txn, setting_handlers[i], &rights->reader));
     }
     return all;
 }

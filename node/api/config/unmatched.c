@@ -20,7 +20,7 @@ struct search {
     struct pattern_scope scope;
     void (*visit)(void *search, const struct setting_pattern *pattern);
     struct bytes from, to; /* The old and the new name in a rename. */
-    struct pattern_counter counter;
+    struct pattern_search patterns;
     json_t *notes; /* By pattern, because many settings have the same one. */
     json_t *problems, *others;
     size_t n_omitted, n_unchecked;
@@ -29,17 +29,20 @@ struct search {
     struct bytes name;
 };
 
-/* The caller owns the result. */
+/* The caller owns the result. It is null if there is nothing to warn of. */
 static json_t *note_of(struct search *search, const struct setting_pattern *pattern)
 {
     const char *glob = (const char *)pattern->glob.data;
+    json_t *note;
 
     if (pattern->problem.text[0] != '\0') {
-        return pattern_note(&search->counter, pattern->glob, pattern->problem.text, 1);
+        return pattern_note(&search->patterns, pattern->glob, pattern->problem.text);
     }
     if (json_object_getn(search->notes, glob, pattern->glob.size) == NULL) {
+        note = pattern_note(&search->patterns, pattern->glob, NULL);
+        search->n_unchecked += search->patterns.is_cut;
         json_object_setn_new(search->notes, glob, pattern->glob.size,
-                             pattern_note(&search->counter, pattern->glob, NULL, 1));
+                             note != NULL ? note : json_null());
     }
     return json_incref(json_object_getn(search->notes, glob, pattern->glob.size));
 }
@@ -61,19 +64,14 @@ static void visit_pattern(void *data, const struct setting_pattern *pattern)
     struct search *search = data;
     bool can_match = pattern->problem.text[0] == '\0';
     json_t *list = !can_match && pattern->is_protective ? search->problems : search->others, *note;
-    int64_t n;
 
-    /* "**" is right in an empty registry, too. */
-    if (can_match && (!pattern->is_local || bytes_equal_string(pattern->glob, "**"))) {
+    if (can_match && !pattern->is_local) {
         return;
     }
     note = note_of(search, pattern);
-    n = json_member_int(note, "matches", -1);
-    if (n < 0) {
-        search->n_unchecked++;
-    } else if (n == 0 && json_array_size(list) == LISTED_MAX) {
+    if (json_is_object(note) && json_array_size(list) == LISTED_MAX) {
         search->n_omitted++;
-    } else if (n == 0) {
+    } else if (json_is_object(note)) {
         json_array_append_new(list, json_pack("{s:s, s:o, s:o, s:o, s:b, s:b, s:O}", "kind",
                                               search->kind, "name", json_of_text(search->name),
                                               "setting", setting_text(search, pattern), "pattern",
@@ -123,7 +121,7 @@ enum error unmatched_list(struct api_call *call)
     struct read_only mode;
     struct hold hold;
 
-    pattern_counter_init(&search.counter, call->exchange, call->txn);
+    pattern_search_init(&search.patterns, call->exchange, call->txn);
     HOLD_FOR_EACH (hold, call->txn, now_ms) {
         search_state(&search, "holds", hold.id, hold.repositories);
     }

@@ -6,7 +6,8 @@
 
 #include <jansson.h>
 
-/* The stored settings whose patterns match no repository, for `caisson doctor`. */
+/* The stored settings whose patterns are probably mistakes (node/api/pattern_matches.h), for
+ * `caisson doctor`. */
 
 struct api_call;
 

@@ -76,18 +76,19 @@ function reviewSetting(opened, name, wanted) {
         isDestructive: !wanted,
         async preview() {
             request = await settingRequest(opened, name, wanted);
-            const {changes, patterns = []} = await call('POST', 'config?as=documents',
+            const {changes, digest, patterns = []} = await call('POST', 'config?as=documents',
                 {...request, revision: undefined});
 
             if (changes.length === 0) {
                 throw new Refusal(400, {message: 'nothing would change'});
             }
+            request = {...request, digest};
             const trial = await call('POST', 'dry-run/config', request), {waits} = trial;
 
             return [
                 changes.map((change) => settingDifference(change, changes.length > 1)),
                 noun === 'retention' && await retentionPreview(wanted ? {} : {without: name}, wanted),
-                patterns.map(({message, warning}) => h('p', {class: warning ? 'wait' : ''}, message)),
+                patterns.map(({message}) => h('p', {class: 'wait'}, message)),
                 warningLines(trial),
                 waits && h('p', {class: 'wait'}, `This change needs approval in the pipeline ${waits.pipeline}.`)
             ];
@@ -107,7 +108,7 @@ function reviewSetting(opened, name, wanted) {
     });
 }
 
-/* The body for POST /config. Its revision makes the API refuse it if any setting changes from now on. */
+/* The body for POST /config. With the digest of its plan, the API refuses it if the changes are no longer those. */
 async function settingRequest({noun, yaml: before}, name, wanted) {
     const {revision, settings: lists, form: {list, fields}, documents, yaml} = await get('config', {kind: noun});
 
@@ -116,7 +117,11 @@ async function settingRequest({noun, yaml: before}, name, wanted) {
             ? 'someone else has changed it since you opened it. Reload the page to see the current values'
             : `there is already a ${SETTING_KINDS[noun].one} ${name}. Choose another name, or edit the existing one`});
     }
-    return wanted ? {revision, settings: {[list]: [wanted]}}
+    if (wanted) {
+        return {revision, settings: {[list]: [wanted]}};
+    }
+    /* Pruning stops at owners, and nodes that have no owners do not know remove. */
+    return lists[list].some((one) => one.owner) ? {revision, settings: {}, remove: {[list]: [name]}}
         : {revision, prune: true, settings: {[list]: lists[list].filter((one) => one[fields[0].api] !== name)}};
 }
 

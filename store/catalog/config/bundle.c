@@ -1,6 +1,7 @@
 #include "store/catalog/config/bundle.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/access/groups.h"
@@ -10,85 +11,105 @@
 #include "store/catalog/bundle_memory.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/lead_commands.h"
 #include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define SETTINGS_KEY BYTES_LITERAL("settings")
 constexpr size_t CARRIED_MAX = 512 * 1024;
 constexpr size_t CARRIED_RESULT = 16 * 1024;
 constexpr size_t LEAVERS_SIZE = (size_t)BUNDLE_MAX * GROUPS_OF_MAX * 512; /* More than enough. */
-#define PLACE "change "
+#define PLACE    "change "
+#define MARK_KEY "settings-mark"
+#define OUTDATED "another request changed settings in the meantime: review the differences again"
 
-/* All commands that change settings. Each of them invalidates bundles made from an earlier view;
- * those with is_carried may be in a bundle. Every kind of setting that files can have
- * (node/api/setting.h) needs its commands here. */
-static const struct {
-    enum command_kind kind;
-    bool is_carried;
-} settings_commands[] = {
-    {COMMAND_USER_PUT, true},
-    {COMMAND_USER_DELETE, true},
-    {COMMAND_USER_IMPORT, false},
-    {COMMAND_ROBOT_PUT, true},
-    {COMMAND_EXTERNAL_LINK, true},
-    {COMMAND_EXTERNAL_UNLINK, false},
-    {COMMAND_ROBOT_DELETE, true},
-    {COMMAND_GROUP_PUT, true},
-    {COMMAND_GROUP_MAP, true},
-    {COMMAND_GROUP_DELETE, true},
-    {COMMAND_PROVIDER_PUT, true},
-    {COMMAND_PROVIDER_DELETE, true},
-    {COMMAND_TRUST_PUT, true},
-    {COMMAND_TRUST_DELETE, true},
-    {COMMAND_REMOTE_PUT, true},
-    {COMMAND_REMOTE_DELETE, true},
-    {COMMAND_VIRTUAL_PUT, true},
-    {COMMAND_VIRTUAL_DELETE, true},
-    {COMMAND_SETTINGS_PUT, true},
-    {COMMAND_QUOTA_PUT, true},
-    {COMMAND_QUOTA_DELETE, true},
-    {COMMAND_COLLECTION_PUT, true},
-    {COMMAND_UNTAGGED_LIFETIME_PUT, true},
-    {COMMAND_UNTAGGED_LIFETIME_DELETE, true},
-    {COMMAND_HISTORY_LIFETIMES_PUT, true},
-    {COMMAND_CACHE_PUT, true},
-    {COMMAND_CACHE_DELETE, true},
-    {COMMAND_MIRROR_PUT, true},
-    {COMMAND_MIRROR_DELETE, true},
-    {COMMAND_RETENTION_RULE_PUT, true},
-    {COMMAND_RETENTION_RULE_DELETE, true},
-    {COMMAND_SCANNER_SET, true},
-    {COMMAND_SCANNER_PUT, true},
-    {COMMAND_EXCEPTION_PUT, true},
-    {COMMAND_EXCEPTION_DELETE, true},
-    {COMMAND_BUCKET_PUT, true},
-    {COMMAND_BUCKET_DELETE, true},
-    {COMMAND_READ_ONLY_PUT, true},
-    {COMMAND_READ_ONLY_DELETE, true},
-    {COMMAND_PIPELINE_PUT, true},
-    {COMMAND_PIPELINE_DECIDE, false},
-    {COMMAND_PIPELINE_DELETE, false},
-    {COMMAND_KNOWN_KEY_PUT, true},
-    {COMMAND_WEBHOOK_PUT, true},
-    {COMMAND_WEBHOOK_DELETE, true},
-    {COMMAND_SITE_PUT, true},
-    {COMMAND_SITE_DELETE, true},
-    {COMMAND_SITE_SWITCH_OVER, false},
-    {COMMAND_SETTINGS_BUNDLE, false},
+/* The settings that a command changes. */
+enum reach {
+    REACH_NAMED,   /* The one whose name is the first value in its body. */
+    REACH_CLUSTER, /* One of the few that no team has. They all count as one, without a name. */
+    REACH_CARRIED, /* Those of the commands in it. */
+    REACH_ANY,     /* Its body does not tell. */
 };
 
-static bool changes_settings(enum command_kind kind, bool is_carried)
+/* All commands that change settings; those with is_carried may be in a bundle. Every kind of
+ * setting that files can have (node/api/setting.h) needs its commands here. */
+static const struct settings_command {
+    enum command_kind kind;
+    bool is_carried;
+    enum reach reach;
+} settings_commands[] = {
+    {COMMAND_USER_PUT, true, REACH_NAMED},
+    {COMMAND_USER_DELETE, true, REACH_NAMED},
+    {COMMAND_USER_IMPORT, false, REACH_ANY},
+    {COMMAND_ROBOT_PUT, true, REACH_NAMED},
+    {COMMAND_EXTERNAL_LINK, true, REACH_NAMED},
+    {COMMAND_EXTERNAL_UNLINK, false, REACH_NAMED},
+    {COMMAND_ROBOT_DELETE, true, REACH_NAMED},
+    {COMMAND_GROUP_PUT, true, REACH_NAMED},
+    {COMMAND_GROUP_MAP, true, REACH_NAMED},
+    {COMMAND_GROUP_DELETE, true, REACH_NAMED},
+    {COMMAND_PROVIDER_PUT, true, REACH_CLUSTER},
+    {COMMAND_PROVIDER_DELETE, true, REACH_CLUSTER},
+    {COMMAND_TRUST_PUT, true, REACH_NAMED},
+    {COMMAND_TRUST_DELETE, true, REACH_NAMED},
+    {COMMAND_REMOTE_PUT, true, REACH_NAMED},
+    {COMMAND_REMOTE_DELETE, true, REACH_NAMED},
+    {COMMAND_VIRTUAL_PUT, true, REACH_NAMED},
+    {COMMAND_VIRTUAL_DELETE, true, REACH_NAMED},
+    {COMMAND_SETTINGS_PUT, true, REACH_NAMED},
+    {COMMAND_QUOTA_PUT, true, REACH_NAMED},
+    {COMMAND_QUOTA_DELETE, true, REACH_NAMED},
+    {COMMAND_COLLECTION_PUT, true, REACH_CLUSTER},
+    {COMMAND_UNTAGGED_LIFETIME_PUT, true, REACH_NAMED},
+    {COMMAND_UNTAGGED_LIFETIME_DELETE, true, REACH_NAMED},
+    {COMMAND_HISTORY_LIFETIMES_PUT, true, REACH_CLUSTER},
+    {COMMAND_CACHE_PUT, true, REACH_NAMED},
+    {COMMAND_CACHE_DELETE, true, REACH_NAMED},
+    {COMMAND_MIRROR_PUT, true, REACH_NAMED},
+    {COMMAND_MIRROR_DELETE, true, REACH_NAMED},
+    {COMMAND_RETENTION_RULE_PUT, true, REACH_NAMED},
+    {COMMAND_RETENTION_RULE_DELETE, true, REACH_NAMED},
+    {COMMAND_SCANNER_SET, true, REACH_CLUSTER},
+    {COMMAND_SCANNER_PUT, true, REACH_CLUSTER},
+    {COMMAND_EXCEPTION_PUT, true, REACH_NAMED},
+    {COMMAND_EXCEPTION_DELETE, true, REACH_NAMED},
+    {COMMAND_BUCKET_PUT, true, REACH_CLUSTER},
+    {COMMAND_BUCKET_DELETE, true, REACH_CLUSTER},
+    {COMMAND_READ_ONLY_PUT, true, REACH_CLUSTER},
+    {COMMAND_READ_ONLY_DELETE, true, REACH_CLUSTER},
+    {COMMAND_PIPELINE_PUT, true, REACH_NAMED},
+    {COMMAND_PIPELINE_DECIDE, false, REACH_ANY},
+    {COMMAND_PIPELINE_DELETE, false, REACH_NAMED},
+    {COMMAND_KNOWN_KEY_PUT, true, REACH_CLUSTER},
+    {COMMAND_WEBHOOK_PUT, true, REACH_NAMED},
+    {COMMAND_WEBHOOK_DELETE, true, REACH_NAMED},
+    {COMMAND_SITE_PUT, true, REACH_CLUSTER},
+    {COMMAND_SITE_DELETE, true, REACH_CLUSTER},
+    {COMMAND_SITE_SWITCH_OVER, false, REACH_CLUSTER},
+    {COMMAND_SETTINGS_BUNDLE, false, REACH_CARRIED},
+};
+
+/* NULL: the command changes no settings. */
+static const struct settings_command *settings_command_of(enum command_kind kind)
 {
     for (size_t i = 0; i < sizeof settings_commands / sizeof settings_commands[0]; i++) {
         if (settings_commands[i].kind == kind) {
-            return settings_commands[i].is_carried || !is_carried;
+            return &settings_commands[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+static bool is_carried(enum command_kind kind)
+{
+    const struct settings_command *command = settings_command_of(kind);
+
+    return command != NULL && command->is_carried;
 }
 
 uint64_t catalog_settings_index(struct catalog_txn *txn)
@@ -105,25 +126,165 @@ enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct re
                       "try again");
 }
 
-void settings_see_change(const struct command_context *context, enum command_kind kind)
+/* --- the last change of each setting ---------------------------------------------------------- */
+
+/* In TABLE_META, from LEVEL_12 on: MARK_KEY and two bytes of the hash of a name -> the index of the
+ * last entry that changed a setting with such a name, whatever its kind. The hash bounds the number
+ * of marks, which must outlast their settings. Settings that share a mark only cost a needless
+ * refusal. MARK_KEY alone is the mark of commands with REACH_ANY. */
+
+/* Reads the marks of a command's settings, or sets them. */
+struct marking {
+    struct catalog_txn *txn;
+    uint64_t index;  /* To set them to; 0: only read. */
+    uint64_t newest; /* Of those that were read. */
+};
+
+static void visit_key(struct marking *marking, struct bytes key)
 {
-    if (changes_settings(kind, false) && !replays_below(context->txn, LEVEL_6)) {
-        number_put(context->txn, TABLE_META, SETTINGS_KEY, context->index);
+    if (marking->index != 0) {
+        number_put(marking->txn, TABLE_META, key, marking->index);
+    } else {
+        uint64_t index = number_get(marking->txn, TABLE_META, key);
+
+        marking->newest = index > marking->newest ? index : marking->newest;
     }
 }
 
-/* --- settings.bundle: [seen, [command, ...]] -------------------------------------------------- */
-
-void command_bundle(struct buffer *out, const struct command_id *id, struct bytes actor,
-                    uint64_t seen, const struct bytes *commands, size_t n)
+static void visit_name(struct marking *marking, struct bytes name)
 {
-    command_begin(out, COMMAND_SETTINGS_BUNDLE, id, actor);
-    pack_array(out, 2);
+    uint8_t key[sizeof MARK_KEY - 1 + 2] = MARK_KEY;
+    struct digest digest;
+
+    digest_of(DIGEST_SHA256, name, &digest);
+    memcpy(key + sizeof MARK_KEY - 1, digest.raw, 2);
+    visit_key(marking, bytes_of(key, sizeof key));
+}
+
+/* The first value of a body, which may be in lists. Empty if it is no text. */
+static struct bytes first_text(struct bytes body)
+{
+    struct unpacker in, inner;
+
+    unpack_start(&in, body);
+    inner = in;
+    while (unpack_array(&inner) > 0) {
+        in = inner;
+    }
+    return unpack_string(&in, body.size);
+}
+
+static void visit_command(struct marking *marking, enum command_kind kind, struct bytes body)
+{
+    const struct settings_command *command = settings_command_of(kind);
+
+    if (command == NULL || command->reach == REACH_ANY) {
+        visit_key(marking, BYTES_LITERAL(MARK_KEY));
+    } else {
+        visit_name(marking, command->reach == REACH_NAMED ? first_text(body) : BYTES_LITERAL(""));
+    }
+}
+
+/* commands: at the list in a bundle. */
+static void visit_carried(struct marking *marking, struct unpacker commands)
+{
+    for (size_t n = unpack_array(&commands); n > 0; n--) {
+        enum command_kind kind;
+        struct bytes body;
+
+        if (command_body_read(unpack_bin(&commands, CARRIED_MAX), &kind, &body) == OK) {
+            visit_command(marking, kind, body);
+        }
+    }
+}
+
+/* owners: from owners_state(). A change of the owner alone has no command. */
+static void visit_owners(struct marking *marking, struct bytes owners)
+{
+    struct unpacker in;
+
+    unpack_start(&in, owners);
+    while (unpack_array(&in) > 0) {
+        unpack_skip(&in);
+        visit_name(marking, unpack_string(&in, owners.size));
+        unpack_skip(&in);
+    }
+}
+
+static void mark_change(const struct command_context *context,
+                        const struct settings_command *command, struct bytes body)
+{
+    struct marking marking = {context->txn, context->index};
+    struct unpacker in;
+
+    if (command->reach == REACH_CARRIED) {
+        unpack_start(&in, body);
+        (void)unpack_array(&in);
+        unpack_skip(&in);
+        visit_carried(&marking, in);
+    } else {
+        visit_command(&marking, command->kind, body);
+    }
+    visit_owners(&marking, context->owners);
+}
+
+static uint64_t last_change_of(const struct command_context *context, struct unpacker commands)
+{
+    struct marking marking = {context->txn};
+
+    visit_key(&marking, BYTES_LITERAL(MARK_KEY));
+    visit_carried(&marking, commands);
+    visit_owners(&marking, context->owners);
+    return marking.newest;
+}
+
+void settings_see_command(const struct command_context *context, enum command_kind kind,
+                          struct bytes body)
+{
+    const struct settings_command *command = settings_command_of(kind);
+
+    if (command == NULL || replays_below(context->txn, LEVEL_6)) {
+        return;
+    }
+    number_put(context->txn, TABLE_META, SETTINGS_KEY, context->index);
+    if (catalog_level(context->txn) >= LEVEL_12) {
+        mark_change(context, command, body);
+    }
+}
+
+void settings_see_change(const struct command_context *context, enum command_kind kind)
+{
+    settings_see_command(context, kind, BYTES_NONE);
+}
+
+/* --- settings.bundle: [seen, [command, ...](, true: it is narrow)] ---------------------------- */
+
+static void pack_bundle(struct buffer *out, bool is_narrow, uint64_t seen,
+                        const struct bytes *commands, size_t n)
+{
+    pack_array(out, 2u + is_narrow);
     pack_uint(out, seen);
     pack_array(out, n);
     for (size_t i = 0; i < n; i++) {
         pack_bin(out, commands[i]);
     }
+    if (is_narrow) {
+        pack_bool(out, true);
+    }
+}
+
+void command_bundle(struct buffer *out, const struct command_id *id, struct bytes actor,
+                    uint64_t seen, const struct bytes *commands, size_t n)
+{
+    command_begin(out, COMMAND_SETTINGS_BUNDLE, id, actor);
+    pack_bundle(out, false, seen, commands, n);
+}
+
+void command_narrow_bundle(struct buffer *out, const struct command_id *id, struct bytes actor,
+                           uint64_t seen, const struct bytes *commands, size_t n)
+{
+    command_begin(out, COMMAND_SETTINGS_BUNDLE, id, actor);
+    pack_bundle(out, true, seen, commands, n);
 }
 
 /* [version, kind, id, actor, request, body] */
@@ -168,7 +329,10 @@ static void apply_carried(const struct command_context *context, struct bytes co
     struct bytes body;
     size_t start;
 
-    if (command_body_read(command, &kind, &body) != OK || !changes_settings(kind, true)) {
+    if (command.size == 0 && catalog_level(context->txn) >= LEVEL_12) {
+        return;
+    }
+    if (command_body_read(command, &kind, &body) != OK || !is_carried(kind)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "a bundle cannot contain this command");
         return;
     }
@@ -187,7 +351,7 @@ static void apply_carried(const struct command_context *context, struct bytes co
     carried.is_carried = true;
     carried.leavers = leavers;
     unpack_start(&in, body);
-    row->apply(&carried, &in, outcome);
+    lead_commands_apply(&carried, row, &in, outcome);
     if (outcome->error == OK && buffer_status(&outcome->body) != OK) {
         (void)outcome_fail(outcome, ERROR_TOO_LARGE, "the result of %s is too large", row->name);
     }
@@ -227,33 +391,43 @@ static void apply_all(const struct command_context *context, struct unpacker *bo
 void apply_settings_bundle(const struct command_context *context, struct unpacker *body,
                            struct outcome *outcome)
 {
+    struct unpacker probe = *body, commands;
+    bool is_narrow = unpack_array(&probe) == 3 && catalog_level(context->txn) >= LEVEL_12;
     uint64_t seen;
     size_t n;
 
-    unpack_array_of(body, 2);
+    unpack_array_of(body, 2u + is_narrow);
     seen = unpack_uint(body);
+    commands = *body;
     n = unpack_array(body);
     if (unpack_status(body) != OK || n > BUNDLE_MAX) {
         (void)outcome_fail(outcome, ERROR_INVALID, "a bundle can have at most %u changes",
                            BUNDLE_MAX);
         return;
     }
-    if (seen != catalog_settings_index(context->txn)) {
-        (void)outcome_fail(
-            outcome, ERROR_CONFLICT,
-            "another request changed settings in the meantime: review the differences again");
+    if (is_narrow ? last_change_of(context, commands) > seen
+                  : catalog_settings_index(context->txn) != seen) {
+        (void)outcome_fail(outcome, ERROR_CONFLICT, OUTDATED);
         return;
     }
     pack_array(&outcome->body, n);
     bundle_memory_begin(context->txn);
     apply_all(context, body, n, outcome);
     bundle_memory_end(context->txn);
+    if (is_narrow) {
+        (void)unpack_bool(body);
+    }
     if (outcome->error == OK) {
         (void)body_check(body, outcome);
     }
     if (outcome->error != OK) {
         buffer_clear(&outcome->body); /* A part of the list would make the result unreadable. */
     }
+}
+
+bool bundle_is_outdated(const struct command_result *result)
+{
+    return result->error == ERROR_CONFLICT && strcmp(result->why.text, OUTDATED) == 0;
 }
 
 int bundle_refused(const struct command_result *result, const char **text)

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/api/config/config_plan.h"
+#include "node/api/config/config_rights.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/providers.h"
@@ -29,11 +30,14 @@ static void begin(struct catalog_fixture *fixture)
 static json_t *export_all(struct catalog_fixture *fixture, uint64_t *seen)
 {
     struct catalog_txn txn;
+    struct config_rights rights;
     json_t *all;
 
     catalog_read(fixture->catalog, &txn);
     *seen = catalog_settings_index(&txn);
-    all = config_export(&txn);
+    config_rights_open(&rights, NULL, &txn);
+    all = config_export(&rights);
+    config_rights_close(&rights);
     catalog_read_end(&txn);
     return all;
 }
@@ -42,10 +46,14 @@ static enum error make_plan(struct catalog_fixture *fixture, const json_t *setti
                             struct config_plan *plan, struct reason *why)
 {
     struct catalog_txn txn;
+    struct config_rights rights;
     enum error error;
 
     catalog_read(fixture->catalog, &txn);
-    error = config_plan_make(&txn, settings, prune, text_of("admin"), plan, why);
+    config_rights_open(&rights, NULL, &txn);
+    error = config_plan_make(&rights, &(struct config_request){text_of("admin"), settings, prune},
+                             plan, why);
+    config_rights_close(&rights);
     catalog_read_end(&txn);
     return error;
 }
@@ -281,7 +289,7 @@ static void test_config_plan__removes_only_what_its_kinds_lack(void **)
     check_plan(&fixture, "{\"groups\": []}", true, "remove the group web");
     check_plan(&fixture, "{\"users\": [{\"name\": \"admin\"}]}", true, "remove the user ann");
     assert_int_equal(plan_of(&fixture, "{\"users\": []}", true, &plan, &why), ERROR_CONFLICT);
-    assert_non_null(strstr(why.text, "would delete your own user"));
+    assert_non_null(strstr(why.text, "would delete your own account"));
     config_plan_release(&plan);
     fixture_end(&fixture);
 }
