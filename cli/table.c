@@ -271,14 +271,23 @@ void cli_table_row(struct cli_table *table, const struct cli_column *columns, co
     }
 }
 
+bool cli_list_has_key(const json_t *list, const char *key)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (json_object_get(json_array_get(list, i), key) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void cli_table_list(const struct cli_column *columns, const json_t *list)
 {
     struct cli_column present[CLI_COLUMNS_MAX + 1] = {};
     struct cli_table table;
 
     for (size_t i = 0, n = 0; columns[i].heading != NULL; i++) {
-        if (!columns[i].is_optional ||
-            json_object_get(json_array_get(list, 0), columns[i].key) != NULL) {
+        if (!columns[i].is_optional || cli_list_has_key(list, columns[i].key)) {
             CHECK(n < CLI_COLUMNS_MAX);
             present[n++] = columns[i];
         }

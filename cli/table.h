@@ -34,12 +34,14 @@ struct cli_column {
     const char *blank;  /* Shown instead of an empty cell. */
     bool is_minor;      /* A terminal that is too narrow drops it first, from right to left. */
     bool hides_unknown; /* A terminal hides the column if every row says "unknown". */
-    bool is_optional;   /* cli_table_list() leaves it out if the first object lacks the key. */
+    bool is_optional;   /* cli_table_list() leaves it out if no object has the key. */
 };
 
 /* Print the headings, and a row for each object of the list. */
 void cli_table_list(const struct cli_column *columns, const json_t *list);
-/* The same in steps, for rows from several places; cli_table_print() follows. */
+/* Does an object of the list have this member? */
+bool cli_list_has_key(const json_t *list, const char *key);
+/* cli_table_list() in steps, for rows from several places; cli_table_print() follows. */
 void cli_table_open(struct cli_table *table, const struct cli_column *columns);
 void cli_table_row(struct cli_table *table, const struct cli_column *columns, const json_t *object);
 /* Print one object as rows of "Name: value", without the empty ones; -q: only the first value.

@@ -42,7 +42,10 @@ static int prepare_group(struct setting_call *call)
         edit_add_query(call, "lift_deny", "true");
     }
     losses_of_lists(call);
-    code = cli_grants_edit(body, call->current, &given.grants.added, &given.grants.removed);
+    code = edit_apply_owner(call);
+    code = code != CLI_OK
+               ? code
+               : cli_grants_edit(body, call->current, &given.grants.added, &given.grants.removed);
     if (code != CLI_OK || given.outside.added.n + given.outside.removed.n == 0) {
         return code;
     }
@@ -56,6 +59,7 @@ static void print_group(const json_t *group)
 {
     static const struct cli_column fields[] = {
         {"Group", "name"},
+        {"Owner", "owner"},
         {"Members", "members", cli_cell_list, .blank = "none"},
         {"All of", "outside", cli_cell_list},
         {"Grants", "bindings", cli_cell_grants, .blank = "none"},
@@ -79,18 +83,19 @@ static const char create_usage[] =
     "                           `caisson help user create`\n"
     "  --directory NAME:GROUP   include a directory group, by its full name\n"
     "  --claim ISSUER:VALUE     include users whose token from this issuer has the\n"
-    "                           group VALUE\n"
-    "\n"
-    "Each option may be repeated.\n"
-    "\n"
-    "Examples:\n"
-    "  caisson group create web --member alice --grant 'developer:dev/web/**'\n"
-    "  caisson group create ops --directory 'corp:CN=Ops,DC=example,DC=com'\n";
+    "                           group VALUE\n" EDIT_OWNER_HELP(
+        "          ") "\n"
+                      "Each option except --owner may be repeated.\n"
+                      "\n"
+                      "Examples:\n"
+                      "  caisson group create web --member alice --grant 'developer:dev/web/**'\n"
+                      "  caisson group create ops --directory 'corp:CN=Ops,DC=example,DC=com'\n";
 
 static const struct cli_option create_options[] = {CLI_OPTION("--member", given.members.all),
                                                    CLI_OPTION("--grant", given.grants.all),
                                                    CLI_OPTION("--directory", given.outside.all),
                                                    CLI_OPTION("--claim", given.outside.all),
+                                                   EDIT_OWNER_OPTION,
                                                    {}};
 
 static const char update_usage[] =
@@ -105,17 +110,25 @@ static const char update_usage[] =
     "  --add-claim ISSUER:VALUE       include users with the group VALUE in a token\n"
     "  --remove-claim ISSUER:VALUE    remove this mapping\n"
     "  --lift-deny                    remove members even if they gain access because\n"
-    "                                 the group's deny rules no longer apply to them\n"
-    "\n"
-    "Changes only the options that you specify. Each option may be repeated.\n"
-    "\n"
-    "Example:\n"
-    "  caisson group update web --add-member carol --remove-member bob\n";
+    "                                 the group's deny rules no longer apply to "
+    "them\n" EDIT_OWNER_HELP("                ") EDIT_DISOWN_HELP(
+        "                ") "\n"
+                            "Changes only the options that you specify. You can repeat --add and "
+                            "--remove\n"
+                            "options.\n"
+                            "\n"
+                            "Example:\n"
+                            "  caisson group update web --add-member carol --remove-member bob\n";
 
 static const struct cli_option update_options[] = {
-    EDIT_LIST_OPTIONS("member", given.members),    EDIT_LIST_OPTIONS("grant", given.grants),
-    EDIT_LIST_OPTIONS("directory", given.outside), EDIT_LIST_OPTIONS("claim", given.outside),
-    CLI_OPTION("--lift-deny", given.lifts_deny),   {},
+    EDIT_LIST_OPTIONS("member", given.members),
+    EDIT_LIST_OPTIONS("grant", given.grants),
+    EDIT_LIST_OPTIONS("directory", given.outside),
+    EDIT_LIST_OPTIONS("claim", given.outside),
+    CLI_OPTION("--lift-deny", given.lifts_deny),
+    EDIT_OWNER_OPTION,
+    EDIT_UNSET_OPTION,
+    {},
 };
 
 /* The members from a directory or an issuer are known only after they have logged in. */
@@ -150,6 +163,7 @@ static void print_groups(const json_t *body)
         {"GROUP", "name", .absent = "?"},
         {"MEMBERS", NULL, members_cell},
         {"GRANTS", NULL, grants_cell},
+        EDIT_OWNER_COLUMN,
         {},
     };
 

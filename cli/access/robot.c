@@ -2,6 +2,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/grants.h"
 #include "cli/options.h"
@@ -38,17 +39,26 @@ static int read_robot(const struct setting_call *, json_t *body)
 static int prepare_robot(struct setting_call *call)
 {
     struct cli_change *change = &call->change;
+    int code;
 
     if (call->verb == SETTING_DELETE) {
         return CLI_OK;
     }
+    code = edit_apply_owner(call);
     change->question = given.less.n > 0 ? change->question : NULL;
-    if (call->verb == SETTING_CREATE) {
+    if (code != CLI_OK || call->verb == SETTING_CREATE) {
         change->print = print_key;
         cli_hide_pattern_counts();
-        return CLI_OK;
+        return code;
     }
-    cli_path(call->path, "/api/v1/users/%s", call->name); /* The robots' route only creates. */
+    /* A PUT of the robots' route only creates. That of the users knows no owners, but the last
+     * release has no PATCH. */
+    if (json_object_get(call->current, "owner") != NULL ||
+        json_object_get(change->call.body, "owner") != NULL) {
+        change->call.method = "PATCH";
+    } else {
+        cli_path(call->path, "/api/v1/users/%s", call->name);
+    }
     return cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
 }
 
@@ -61,6 +71,7 @@ static void print_robot(const json_t *robot)
 {
     static const struct cli_column fields[] = {
         {"Robot", "name"},
+        {"Owner", "owner"},
         {"Person", NULL, cli_cell_person},
         {"Last used", NULL, cli_cell_last_use},
         {"Grants", "bindings", cli_cell_grants, .blank = "none"},
@@ -97,18 +108,20 @@ static const char create_usage[] =
     "  --grant ACTIONS:PATTERN  grant permissions to the robot; see\n"
     "                           `caisson help user create`\n"
     "  --for DURATION           how long the key is valid; default: 90d, which is\n"
-    "                           the most for a team's lead\n"
-    "\n"
-    "Prints the key, which is shown only once. Clients log in with the robot's name\n"
-    "and this key.\n"
-    "\n"
-    "Example:\n"
-    "  caisson robot create ci --person admin --grant 'pull,push:dev/**'\n";
+    "                           the most for a team's lead\n" EDIT_OWNER_HELP(
+        "          ") "\n"
+                      "Prints the key, which is shown only once. Clients log in with the robot's "
+                      "name\n"
+                      "and this key.\n"
+                      "\n"
+                      "Example:\n"
+                      "  caisson robot create ci --person admin --grant 'pull,push:dev/**'\n";
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--grant", given.grants),
     CLI_OPTION("--person", given.person),
     CLI_DURATION_OPTION("--for", given.life),
+    EDIT_OWNER_OPTION,
     {},
 };
 
@@ -126,18 +139,21 @@ static const char update_usage[] =
     "\n"
     "  --add-grant GRANT     add a grant, in the form ACTIONS:PATTERN\n"
     "  --remove-grant GRANT  remove actions from a pattern's grant\n"
-    "  --person USER         change the responsible user\n"
-    "\n"
-    "Changes only the options that you specify. Existing keys remain valid. To create\n"
-    "a new key, use `caisson robot rotate`.\n"
-    "\n"
-    "Example:\n"
-    "  caisson robot update ci --add-grant 'pull:base/**'\n";
+    "  --person USER         change the responsible user\n" EDIT_OWNER_HELP("       ")
+        EDIT_DISOWN_HELP("       ") "\n"
+                                    "Changes only the options that you specify. Existing keys "
+                                    "remain valid. To create\n"
+                                    "a new key, use `caisson robot rotate`.\n"
+                                    "\n"
+                                    "Example:\n"
+                                    "  caisson robot update ci --add-grant 'pull:base/**'\n";
 
 static const struct cli_option update_options[] = {
     CLI_OPTION("--add-grant", given.more),
     CLI_OPTION("--remove-grant", given.less),
     CLI_OPTION("--person", given.person),
+    EDIT_OWNER_OPTION,
+    EDIT_UNSET_OPTION,
     {},
 };
 
@@ -178,8 +194,9 @@ static int run_rotate(const struct cli_args *args)
 
 static void print_robots(const json_t *reply)
 {
-    const char *const headings[] = {"ROBOT",   "PERSON", "KEY",      "CREATED",
-                                    "EXPIRES", "VALID",  "LAST USED"};
+    const char *const headings[] = {"ROBOT",   "PERSON", "KEY",       "CREATED",
+                                    "EXPIRES", "VALID",  "LAST USED", "OWNER"};
+    bool has_owners = cli_list_has_key(json_object_get(reply, "robots"), "owner");
     struct cli_table table;
     json_t *robot, *key;
     size_t i, k;
@@ -187,7 +204,7 @@ static void print_robots(const json_t *reply)
     if (cli_print_only_names(json_object_get(reply, "robots"))) {
         return;
     }
-    cli_table_init(&table, 7, headings);
+    cli_table_init(&table, has_owners ? 8 : 7, headings);
     json_array_foreach(json_object_get(reply, "robots"), i, robot)
     {
         json_array_foreach(json_object_get(robot, "keys"), k, key)
@@ -199,6 +216,9 @@ static void print_robots(const json_t *reply)
             cli_cell_time(&table, json_object_get(key, "expires"));
             cli_cell_valid(&table, key);
             cli_cell_last_use(&table, key);
+            if (has_owners) {
+                cli_table_cell(&table, "%s", cli_text_or(robot, "owner", "-"));
+            }
         }
     }
     cli_table_print(&table);

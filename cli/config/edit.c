@@ -15,6 +15,7 @@
 constexpr int SENTENCE_MAX = 1024;
 
 struct cli_list edit_unset;
+const char *edit_owner;
 
 /* --- values ----------------------------------------------------------------------------------- */
 
@@ -178,6 +179,10 @@ static int unset(json_t *body, char keys[SENTENCE_MAX], const struct edit_member
                 return cli_fail(CLI_USAGE, "specify either --%s or --unset %s, not both", option,
                                 option);
             }
+            if (member->is_kept) {
+                json_object_set_new(place_of(body, member), member->key, json_string(""));
+                return CLI_OK;
+            }
             json_object_del(place_of(body, member), member->key);
             used = strlen(keys);
             snprintf(keys + used, SENTENCE_MAX - used, "%s%s", used > 0 ? "," : "", member->key);
@@ -248,6 +253,11 @@ int edit_apply(struct setting_call *call, const struct edit_member *members)
         }
     }
     return code;
+}
+
+int edit_apply_owner(struct setting_call *call)
+{
+    return edit_apply(call, (const struct edit_member[]){EDIT_OWNER_MEMBER, {}});
 }
 
 /* --- the request ------------------------------------------------------------------------------ */

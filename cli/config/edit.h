@@ -25,6 +25,15 @@ struct edit_list {
 extern struct cli_list edit_unset;
 #define EDIT_UNSET_OPTION CLI_OPTION("--unset", edit_unset)
 
+/* For the kinds that can have an owner: the option, its row among the members, its column in lists,
+ * and its help. at: the blanks that align the help with that of the other options. */
+extern const char *edit_owner;
+#define EDIT_OWNER_OPTION    CLI_OPTION("--owner", edit_owner)
+#define EDIT_OWNER_MEMBER    {"owner", "owner", &edit_owner, .is_kept = true}
+#define EDIT_OWNER_COLUMN    {"OWNER", "owner", .absent = "-", .is_optional = true}
+#define EDIT_OWNER_HELP(at)  "  --owner PATTERN" at "the team that manages it: '*/shop/**'\n"
+#define EDIT_DISOWN_HELP(at) "  --unset owner  " at "leave it to the cluster's administrators\n"
+
 enum edit_type {
     EDIT_TEXT,   /* Also durations, which the server reads. */
     EDIT_NUMBER, /* Whole, and not negative. */
@@ -45,6 +54,7 @@ struct edit_member {
     const char *in; /* The key belongs to this member of the body. */
     bool is_needed; /* `create` must name it, and --unset cannot. */
     bool is_fixed;  /* --unset cannot name it. */
+    bool is_kept;   /* The server keeps it if it is omitted, so --unset sends an empty text. */
 };
 
 /* Copy the present settings, if there are any, into the body, and return that. */
@@ -55,6 +65,8 @@ void edit_keep_members(struct setting_call *call, const struct edit_member *memb
 /* Change the body as the options say. Returns CLI_OK, or an exit code after a message, also for
  * removing what is not in a list. */
 [[nodiscard]] int edit_apply(struct setting_call *call, const struct edit_member *members);
+/* The same for a noun whose only such member is the owner. */
+[[nodiscard]] int edit_apply_owner(struct setting_call *call);
 /* The same for one list of texts, which is changed in place. */
 [[nodiscard]] int edit_list_apply(json_t *list, const struct edit_list *given);
 /* Does --unset name this option? */

@@ -59,6 +59,7 @@ static int prepare(struct setting_call *call)
         {"secret", "secret", &given.secret},
         {"secret-header", "secret_header", &given.secret_header},
         {"paused", "paused", &given.paused, EDIT_YES_NO, .is_fixed = true},
+        EDIT_OWNER_MEMBER,
         {},
     };
     json_t *body;
@@ -150,6 +151,7 @@ static void print_list(const json_t *reply)
         {"STATE", "condition", .in = "state"},
         {"BEHIND", "state", cell_behind},
         {"SKIPPED", "skipped", cli_cell_count, .in = "state"},
+        EDIT_OWNER_COLUMN,
         {"WHY", "state", cell_why, .blank = "-"},
         {},
     };
@@ -166,6 +168,7 @@ static void print_webhook(const json_t *webhook)
 {
     static const struct cli_column fields[] = {
         {"WEBHOOK", "name"},
+        {"OWNER", "owner"},
         {"ADDRESS", NULL, cell_address},
         {"FORMAT", "format"},
         {"EVENTS", "events", cli_cell_list, .blank = "all"},
@@ -238,7 +241,8 @@ static bool is_name(const char *text)
         CLI_OPTION("--repositories", given.repositories.all),                                      \
         CLI_OPTION("--min-severity", given.min_severity),                                          \
         CLI_OPTION("--registry", given.registry), CLI_OPTION("--secret", given.secret),            \
-        CLI_OPTION("--secret-header", given.secret_header), CLI_OPTION("--paused", given.paused)
+        CLI_OPTION("--secret-header", given.secret_header), CLI_OPTION("--paused", given.paused),  \
+        EDIT_OWNER_OPTION
 #define OPTIONS_HELP                                                                               \
     "  --url URL                       the receiver; only its host is ever shown\n"                \
     "  --url-secret NAME               instead of --url, the name of a file with the\n"            \
@@ -256,7 +260,8 @@ static bool is_name(const char *text)
     "  --secret NAME                   sign requests with this file in\n"                          \
     "                                  webhook_secrets\n"                                          \
     "  --secret-header HEADER          also send that secret in this header\n"                     \
-    "  --paused yes|no                 with yes, queue events until you set it to no\n"
+    "  --paused yes|no                 with yes, queue events until you set it to "                \
+    "no\n" EDIT_OWNER_HELP("                 ")
 
 static const struct cli_option create_options[] = {OPTIONS, {}};
 static const struct cli_option update_options[] = {

@@ -5,6 +5,7 @@
 #include "cli/client.h"
 #include "cli/config/apply.h"
 #include "cli/config/document.h"
+#include "cli/config/edit.h"
 #include "cli/filtered_list.h"
 #include "cli/limit_option.h"
 #include "cli/options.h"
@@ -48,6 +49,7 @@ static void print_pipelines(const json_t *body)
         {"NUMBER", "number", cli_cell_number, .is_minor = true},
         {"CHANGED", "changed", cli_cell_age},
         {"BY", "by", .is_minor = true},
+        EDIT_OWNER_COLUMN,
         {},
     };
     const json_t *list = json_object_get(body, "pipelines");
@@ -146,52 +148,61 @@ static int run_show(const struct cli_args *args)
 /* --- create, update --------------------------------------------------------------------------- */
 
 static const char create_usage[] =
-    "Usage: caisson pipeline create NAME\n"
+    "Usage: caisson pipeline create NAME [--owner PATTERN]\n"
     "       caisson pipeline create [NAME] -f FILE\n"
     "\n"
-    "  -f, --file FILE  a YAML or JSON file ('-' for standard input)\n"
-    "\n"
-    "Without a file, creates the stages dev, test and prod for dev/NAME/*,\n"
-    "test/NAME/* and prod/NAME/*. Only promotions can change test and prod, but they\n"
-    "have no gates yet. With a file, works like `caisson apply`, but fails if the\n"
-    "pipeline exists. A sample file:\n"
-    "\n"
-    "    kind: pipeline\n"
-    "    name: shop\n"
-    "    stages:\n"
-    "    - {name: dev, repositories: dev/shop/*}\n"
-    "    - name: prod\n"
-    "      repositories: prod/shop/*\n"
-    "      gates:\n"
-    "      - {id: soak, type: soak, min: 24h}\n"
-    "      - {id: 4eyes, type: approvals,\n"
-    "         rules: [{users: [\"group:release-managers\"]}]}\n"
-    "\n"
-    "Examples:\n"
-    "  caisson pipeline create shop\n"
-    "  caisson pipeline create -f shop.yaml\n";
+    "  -f, --file FILE  a YAML or JSON file ('-' for standard input)\n" EDIT_OWNER_HELP(
+        "  ") "\n"
+              "Without a file, creates the stages dev, test and prod for dev/NAME/*,\n"
+              "test/NAME/* and prod/NAME/*. Only promotions can change test and prod, but they\n"
+              "have no gates yet. With a file, works like `caisson apply`, but fails if the\n"
+              "pipeline exists. A sample file:\n"
+              "\n"
+              "    kind: pipeline\n"
+              "    name: shop\n"
+              "    stages:\n"
+              "    - {name: dev, repositories: dev/shop/*}\n"
+              "    - name: prod\n"
+              "      repositories: prod/shop/*\n"
+              "      gates:\n"
+              "      - {id: soak, type: soak, min: 24h}\n"
+              "      - {id: 4eyes, type: approvals,\n"
+              "         rules: [{users: [\"group:release-managers\"]}]}\n"
+              "\n"
+              "Examples:\n"
+              "  caisson pipeline create shop\n"
+              "  caisson pipeline create -f shop.yaml\n";
 
 static const char update_usage[] =
     "Usage: caisson pipeline update [NAME] -f FILE\n"
+    "       caisson pipeline update NAME --owner PATTERN | --unset owner\n"
     "\n"
-    "  -f, --file FILE  the complete new document ('-' for standard input)\n"
-    "\n"
-    "Works like `caisson apply`, but fails if the pipeline does not exist. To get the\n"
-    "current document, run `caisson pipeline show NAME -o yaml`.\n"
-    "\n"
-    "Example:\n"
-    "  caisson pipeline update -f shop.yaml --dry-run\n";
+    "  -f, --file FILE  the complete new document ('-' for standard input)\n" EDIT_OWNER_HELP("  ")
+        EDIT_DISOWN_HELP("  ") "\n"
+                               "Works like `caisson apply`, but fails if the pipeline does not "
+                               "exist. To get the\n"
+                               "current document, run `caisson pipeline show NAME -o yaml`.\n"
+                               "\n"
+                               "Example:\n"
+                               "  caisson pipeline update -f shop.yaml --dry-run\n";
 
-static const struct cli_option file_options[] = {
-    CLI_OPTION("-f", given.file),
-    CLI_OPTION("--file", given.file),
-    {},
-};
+#define OPTIONS CLI_OPTION("-f", given.file), CLI_OPTION("--file", given.file), EDIT_OWNER_OPTION
+
+static const struct cli_option create_options[] = {OPTIONS, {}};
+static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
 
 #define ONE_FILE {0, 1, "specify the pipeline file with -f FILE", cli_is_pipeline_name}
 
+static bool changes_owner(void)
+{
+    return edit_owner != NULL || edit_unset.n > 0;
+}
+
 static int apply_file(const struct cli_args *args, enum setting_verb verb)
 {
+    if (given.file != NULL && changes_owner()) {
+        return cli_fail(CLI_USAGE, "with -f, state the owner in the file: owner: \"*/shop/**\"");
+    }
     return given.file == NULL ? cli_usage(args)
                               : config_apply_one(args, verb, "pipeline",
                                                  args->n > 0 ? args->items[0] : NULL, given.file);
@@ -213,8 +224,9 @@ static int create_ordinary(const struct cli_args *args, const char *name)
         json_array_append_new(stages, json_pack("{s:s, s:o}", "name", names[i], "repos",
                                                 json_sprintf("%s/%s/*", names[i], name)));
     }
-    return config_create(args, "pipeline",
-                         json_pack("{s:s, s:o}", "pipeline", name, "stages", stages));
+    return config_create(
+        args, "pipeline",
+        json_pack("{s:s, s:s*, s:o}", "pipeline", name, "owner", edit_owner, "stages", stages));
 }
 
 static int run_create(const struct cli_args *args)
@@ -223,9 +235,23 @@ static int run_create(const struct cli_args *args)
                                              : apply_file(args, SETTING_CREATE);
 }
 
+static int prepare_owner(struct setting_call *call)
+{
+    edit_keep(call);
+    return edit_apply_owner(call);
+}
+
+static const struct cli_setting pipeline_setting = {"pipeline", PATH, .prepare = prepare_owner};
+
 static int run_update(const struct cli_args *args)
 {
-    return apply_file(args, SETTING_UPDATE);
+    struct cli_args of_setting = *args;
+
+    if (given.file != NULL || args->n == 0 || !changes_owner()) {
+        return apply_file(args, SETTING_UPDATE);
+    }
+    of_setting.setting = &pipeline_setting;
+    return cli_setting_update(&of_setting);
 }
 
 /* --- delete ----------------------------------------------------------------------------------- */
@@ -271,9 +297,9 @@ const struct cli_command cli_pipelines_commands[] = {
      "Usage: caisson pipeline history NAME\n\nExample:\n  caisson pipeline history shop\n",
      CLI_ACTION(run_history, ONE_PIPELINE)},
     {"pipeline create", "create a pipeline", create_usage,
-     CLI_ACTION(run_create, ONE_FILE, file_options, .changes = true)},
+     CLI_ACTION(run_create, ONE_FILE, create_options, .changes = true)},
     {"pipeline update", "replace a pipeline's document", update_usage,
-     CLI_ACTION(run_update, ONE_FILE, file_options, .changes = true)},
+     CLI_ACTION(run_update, ONE_FILE, update_options, .changes = true)},
     {"pipeline delete", "delete a pipeline, but not its images", delete_usage,
      CLI_ACTION(run_delete, ONE_PIPELINE, .changes = true)},
     {},

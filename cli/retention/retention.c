@@ -161,6 +161,7 @@ static void print_rules(const json_t *body)
         {"TAGS", "tags", cli_cell_list},
         {"KEEPS", "keep", keep_cell},
         {"KINDS", "kinds", cli_cell_list, .absent = "all", .is_minor = true},
+        EDIT_OWNER_COLUMN,
         {},
     };
 
@@ -176,6 +177,7 @@ static void print_rule(const json_t *rule)
 {
     static const struct cli_column columns[] = {
         {"NAME", "retention"},
+        {"OWNER", "owner"},
         {"REPOSITORIES", "repositories", cli_cell_list},
         {"TAGS", "tags", cli_cell_list},
         {"KINDS", "kinds", cli_cell_list},
@@ -204,6 +206,7 @@ static const struct edit_member members[] = {
     {"keep-pulled", "pulled", &given.pulled, .in = "keep"},
     {"keep-all", "all", .flag = &given.keeps_all, .in = "keep"},
     {"undo", "undo", &given.undo},
+    EDIT_OWNER_MEMBER,
     {},
 };
 
@@ -411,7 +414,8 @@ static int run_why(const struct cli_args *args)
         CLI_OPTION("--keep-versions", given.versions),                                             \
         CLI_DURATION_OPTION("--keep-within", given.within),                                        \
         CLI_DURATION_OPTION("--keep-pulled", given.pulled),                                        \
-        CLI_OPTION("--keep-all", given.keeps_all), CLI_DURATION_OPTION("--undo", given.undo)
+        CLI_OPTION("--keep-all", given.keeps_all), CLI_DURATION_OPTION("--undo", given.undo),      \
+        EDIT_OWNER_OPTION
 #define OPTIONS_HELP                                                                               \
     "  --keep-newest N                 keep the last N pushed tags\n"                              \
     "  --keep-images N                 keep the tags of the last N pushed images\n"                \
@@ -424,7 +428,7 @@ static int run_why(const struct cli_args *args)
     "                                  this time\n"                                                \
     "  --keep-all                      keep all tags, whatever other rules say\n"                  \
     "  --undo DURATION                 how long `caisson tag restore` can restore an\n"            \
-    "                                  image; default: 7d\n"
+    "                                  image; default: 7d\n" EDIT_OWNER_HELP("                 ")
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--repositories", given.repositories.all),

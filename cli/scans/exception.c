@@ -40,6 +40,7 @@ static void print_exception(const json_t *exception)
 {
     static const struct cli_column fields[] = {
         {"Exception", "name"},
+        {"Owner", "owner"},
         {"Vulnerability", "vulnerability"},
         {"Repositories", "repositories"},
         {"Package", "package", .absent = "any"},
@@ -80,6 +81,7 @@ static void print_exceptions(const json_t *body)
         {"PACKAGE", "package", .absent = "-"},
         {"UNTIL", "until", cli_cell_time},
         {"STATE", "state"},
+        EDIT_OWNER_COLUMN,
         {"AUTHOR", "author", .is_minor = true},
         {"REASON", "reason", .is_minor = true},
         {},
@@ -270,6 +272,7 @@ static int prepare(struct setting_call *call)
         {"until", "until", &given.until, .is_needed = true},
         {"reason", "reason", &given.reason, .is_needed = true},
         {"package", "package", &given.package},
+        EDIT_OWNER_MEMBER,
         {},
     };
 
@@ -340,17 +343,20 @@ static const char create_usage[] =
     "  --reason TEXT           why the vulnerability is acceptable\n"
     "  --package NAME          accept it only in this package\n"
     "  --name NAME             the exception's name (default: derived from the CVE,\n"
-    "                          the pattern and the package)\n"
-    "\n"
-    "Accepts one vulnerability for a limited time. Gates of type \"vulnerabilities\"\n"
-    "ignore it, unless it is on their deny list. Approvals remain valid. Only\n"
-    "administrators can create exceptions. If the pattern can match a stage whose\n"
-    "pipeline has the \"changes\" setting, the exception waits for that pipeline's\n"
-    "approvers (exit code 3).\n"
-    "\n"
-    "Example:\n"
-    "  caisson exception create CVE-2026-1111 --repositories prod/shop/web \\\n"
-    "    --until 2099-01-31 --reason \"The affected parser is not used\"\n";
+    "                          the pattern and the package)\n" EDIT_OWNER_HELP(
+        "         ") "\n"
+                     "Accepts one vulnerability for a limited time. Gates of type "
+                     "\"vulnerabilities\"\n"
+                     "ignore it, unless it is on their deny list. Approvals remain valid. If the\n"
+                     "pattern can match a stage whose pipeline has the \"changes\" setting, the\n"
+                     "exception waits for that pipeline's approvers (exit code 3). Administrators "
+                     "can\n"
+                     "create exceptions, and so can leads, if their team's pipeline has that "
+                     "setting.\n"
+                     "\n"
+                     "Example:\n"
+                     "  caisson exception create CVE-2026-1111 --repositories prod/shop/web \\\n"
+                     "    --until 2099-01-31 --reason \"The affected parser is not used\"\n";
 
 static const char update_usage[] =
     "Usage: caisson exception update NAME|CVE [OPTIONS]\n"
@@ -359,19 +365,22 @@ static const char update_usage[] =
     "  --until DATE            when the exception expires\n"
     "  --reason TEXT           why the vulnerability is acceptable\n"
     "  --package NAME          accept it only in this package\n"
-    "  --unset package         accept it in any package\n"
-    "\n"
-    "Changes only the settings that you specify, and makes you the author. Widening\n"
-    "or extending an exception needs the same approvals as creating it.\n"
-    "\n"
-    "Example:\n"
-    "  caisson exception update CVE-2026-1111 --until 2099-02-28\n";
+    "  --unset package         accept it in any package\n" EDIT_OWNER_HELP("         ")
+        EDIT_DISOWN_HELP(
+            "         ") "\n"
+                         "Changes only the settings that you specify, and makes you the author. "
+                         "Widening\n"
+                         "or extending an exception needs the same approvals as creating it.\n"
+                         "\n"
+                         "Example:\n"
+                         "  caisson exception update CVE-2026-1111 --until 2099-02-28\n";
 
 /* Not CLI_ONE_NAME(), because ids such as RHSA-2026:1234 have a colon. */
 #define ONE_EXCEPTION {1, 1, "specify one exception, by its name or its vulnerability"}
 #define COMMON_OPTIONS                                                                             \
     CLI_OPTION("--repositories", given.repositories), CLI_OPTION("--until", given.until),          \
-        CLI_OPTION("--reason", given.reason), CLI_OPTION("--package", given.package)
+        CLI_OPTION("--reason", given.reason), CLI_OPTION("--package", given.package),              \
+        EDIT_OWNER_OPTION
 
 static const struct cli_option create_options[] = {
     COMMON_OPTIONS, CLI_OPTION("--name", given.name), {}};

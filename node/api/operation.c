@@ -119,13 +119,16 @@ static bool has_owner(const struct api_operation *operation)
 static enum error check_owner(struct api_call *call)
 {
     const struct api_operation *operation = container_of(call, struct run, call)->operation;
+    enum error error = OK;
 
-    if (operation->setting != NULL) {
-        return owned_check_put(call, operation->setting);
+    if ((exchange_method(call->exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0) {
+        return owned_check_read(call, operation->owned, call->name);
     }
-    return (exchange_method(call->exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0
-               ? owned_check_read(call, operation->owned, call->name)
-               : owned_check_change(call, operation->owned, call->name);
+    if (operation->owned != NULL) {
+        error = owned_check_change(call, operation->owned, call->name);
+    }
+    return error == OK && operation->setting != NULL ? owned_check_put(call, operation->setting)
+                                                     : error;
 }
 
 /* --- repository patterns ---------------------------------------------------------------------- */

@@ -87,6 +87,14 @@ json_t *owned_list(struct catalog_txn *txn, const struct setting_handler *handle
     return list;
 }
 
+void owned_open_reader(const struct api_call *call, struct owner_reader *out)
+{
+    struct access_view view;
+
+    exchange_view_access(call->exchange, call->txn, &view);
+    owner_reader_open(out, &view);
+}
+
 static bool applies_to_caller(const struct exchange *exchange, struct catalog_txn *txn,
                               enum owned_kind kind, struct bytes name)
 {
@@ -143,6 +151,14 @@ enum error owned_read_owner(struct catalog_txn *txn, const json_t *body, struct 
     return OK;
 }
 
+bool owned_changes_owner(const struct api_call *call, enum owned_kind kind)
+{
+    const json_t *owner = json_object_get(call->body, "owner");
+
+    return json_is_string(owner) &&
+           !bytes_equal(json_bytes(owner), catalog_owner(call->txn, kind, call->name));
+}
+
 static bool exists(struct catalog_txn *txn, const struct setting_handler *handler,
                    struct bytes name)
 {
@@ -167,6 +183,15 @@ static enum error refuse_unknown(struct api_call *call, const struct form_kind *
     return fail(call->why, ERROR_NOT_FOUND,
                 "there is no %s " BYTES_FMT " that you may read: see `caisson %s list`",
                 form_kind_one(kind), BYTES_ARG(bytes_slice(name, 0, 64)), kind->noun);
+}
+
+static enum error refuse_name(struct api_call *call, const struct form_kind *kind,
+                              struct bytes name)
+{
+    return fail(call->why, ERROR_DENIED,
+                "the name " BYTES_FMT " is taken by another team's or the cluster's %s: choose "
+                "another name",
+                BYTES_ARG(name), form_kind_one(kind));
 }
 
 /* For a setting that the caller may read, but not change. */
@@ -194,6 +219,15 @@ enum error owned_check_read(struct api_call *call, const struct setting_handler 
         return OK;
     }
     return refuse_unknown(call, handler->kind, name);
+}
+
+enum error owned_check_name(struct api_call *call, const struct setting_handler *handler,
+                            struct bytes name)
+{
+    return !exists(call->txn, handler, name) ||
+                   owned_is_readable(call->exchange, call->txn, handler->owned, name)
+               ? OK
+               : refuse_name(call, handler->kind, name);
 }
 
 enum error owned_check_change(struct api_call *call, const struct setting_handler *handler,
@@ -239,10 +273,7 @@ enum error owned_check_put(struct api_call *call, const struct setting_handler *
                     : check_new(call, handler, stated);
     }
     if (error == ERROR_NOT_FOUND) {
-        return fail(call->why, ERROR_DENIED,
-                    "the name " BYTES_FMT " is taken by a %s that is not your team's: choose "
-                    "another name",
-                    BYTES_ARG(call->name), form_kind_one(handler->kind));
+        return refuse_name(call, handler->kind, call->name);
     }
     if (error == OK && stated.data != NULL) {
         exchange_state_owner(call->exchange, handler->owned, call->name, stated);

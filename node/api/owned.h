@@ -28,6 +28,8 @@ json_t *owned_find(struct catalog_txn *txn, const struct setting_handler *handle
  * builds nothing for the settings of others. */
 json_t *owned_list(struct catalog_txn *txn, const struct setting_handler *handler,
                    const struct owner_reader *reader);
+/* owner_reader_open() for the caller of a step. */
+void owned_open_reader(const struct api_call *call, struct owner_reader *out);
 /* May the caller read this setting, if it exists? Beyond what owner_reader_sees(), that includes
  * the pipelines and exceptions that apply to the caller (node/api/readable.h). */
 bool owned_is_readable(const struct exchange *exchange, struct catalog_txn *txn,
@@ -39,11 +41,18 @@ bool owned_is_readable(const struct exchange *exchange, struct catalog_txn *txn,
 enum error owned_read_owner(struct catalog_txn *txn, const json_t *body, struct bytes *out,
                             struct reason *why);
 
+/* Does the body state another owner than the setting has? The handler must then write a command,
+ * even if nothing else changes. */
+bool owned_changes_owner(const struct api_call *call, enum owned_kind kind);
+
 /* These admit a request to one setting before its handler reads anything. To a caller who may not
  * read all settings, one that is hidden gives the same ERROR_NOT_FOUND as one that is missing.
  * Whether a change takes effect is still decided by owners_check(). */
 
 enum error owned_check_read(struct api_call *call, const struct setting_handler *handler,
+                            struct bytes name);
+/* For a draft of a setting that need not exist. ERROR_DENIED: a hidden one has the name. */
+enum error owned_check_name(struct api_call *call, const struct setting_handler *handler,
                             struct bytes name);
 /* The setting must exist. ERROR_DENIED: the caller may only read it. */
 enum error owned_check_change(struct api_call *call, const struct setting_handler *handler,

@@ -28,7 +28,7 @@ struct need {
 /* A read without a row needs nothing, because views show only what the caller may see. A change
  * without a row needs the whole authority of the account, so a new route is safe by default. */
 static const struct need needs[] = {
-    {"/api/v1/access/keys", READS, ACTION_ADMIN, true},
+    {"/api/v1/access/keys", READS, ACTION_AUDIT, true},
     {"/api/v1/access/keys/{key}", HTTP_DELETE_, ACTIONS_ALL},
     {"/api/v1/candidates", HTTP_POST_, ACTIONS_ALL},
     {"/api/v1/exports", HTTP_POST_, ACTIONS_ALL},
@@ -41,7 +41,7 @@ static const struct need needs[] = {
     {"/api/v1/promotions/{id}/cancel", HTTP_POST_, ACTIONS_ALL},
     {"/api/v1/proofs", HTTP_POST_, ACTIONS_ALL},
     {"/api/v1/quarantines", HTTP_POST_, ACTIONS_ALL},
-    {"/api/v1/scanners/{account}", READS, ACTION_ADMIN, true},
+    {"/api/v1/scanners/{account}", READS, ACTION_AUDIT, true},
     {"/api/v1/scans/request", HTTP_POST_, ACTIONS_ALL},
     {"/api/v1/scans/{digest}/{scanner}/packages", READS, ACTION_ADMIN, true},
     /* A check can open a gate, which a key that only reads must not do. */

@@ -419,7 +419,10 @@ bool retention_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes 
            (plan->is_inside || next_repository(txn, plan, beginnings))) {
         struct bytes repository = bytes_of(plan->repository, plan->repository_size);
 
-        keep_scope_read(txn, repository, plan->draft, scope);
+        scope->n = 0;
+        if (plan->covers_cb == NULL || plan->covers_cb(data, repository)) {
+            keep_scope_read(txn, repository, plan->draft, scope);
+        }
         while (!is_found && plan->next_rule < scope->n) {
             const struct retention_rule *rule = &scope->rules[plan->next_rule++];
             struct rule_run run = {.plan = plan,

@@ -34,6 +34,8 @@ struct retention_plan {
     const struct retention_rule *draft; /* As for keep_scope_read(). */
     /* Called after each tag that its rule cannot rank (keep_cannot_rank()), with visit's data. */
     void (*unranked_cb)(void *data, struct bytes tag, bool goes);
+    /* retention_plan_next() skips a repository if this returns false. It gets visit's data. */
+    bool (*covers_cb)(void *data, struct bytes repository);
     /* If this is not 0, retention_plan_next() also returns true after judging this many
      * repositories without a removal, so that its caller can begin a new transaction. */
     size_t repositories_max;

@@ -206,9 +206,9 @@ const struct setting_handler directory_handler = {&form_kinds[KIND_DIRECTORY], d
                                                   directory_put, directory_delete};
 
 const struct route routes_directories[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories", ACCESS_ADMIN,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories", ACCESS_AUDIT,
               .view = directories_view),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories/{directory}", ACCESS_ADMIN,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories/{directory}", ACCESS_AUDIT,
               .view = directory_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/directories/{directory}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .setting = &directory_handler, .change = directory_put, .reads_first = true,

@@ -130,10 +130,11 @@ static void get_explain(struct exchange *exchange)
     }
     if (exchange_query(exchange, "user", 0, &user) &&
         !bytes_equal(user, exchange_actor(exchange)) &&
-        !exchange_may(exchange, ACTION_ADMIN, BYTES_NONE)) {
+        !exchange_may(exchange, ACTION_AUDIT, BYTES_NONE)) {
         exchange_fail(
             exchange, ERROR_DENIED,
-            &(struct reason){"only administrators may check the permissions of other users"});
+            &(struct reason){
+                "only administrators and auditors may check the permissions of other users"});
         return;
     }
     api_continue(exchange, &now, NULL, NULL);

@@ -13,6 +13,7 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/setting.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/groups.h"
@@ -59,26 +60,27 @@ static json_t *group_json(struct catalog_txn *txn, struct bytes name)
     return object;
 }
 
-static json_t *show_group(struct api_call *call, struct bytes name)
+static json_t *show_group(struct api_call *call, const struct owner_reader *reader,
+                          struct bytes name)
 {
-    json_t *group = group_json(call->txn, name);
+    json_t *group = owned_find(call->txn, &group_handler, name);
     char subject[SUBJECT_MAX + 1];
 
     if (group != NULL) {
         snprintf(subject, sizeof subject, SUBJECT_GROUP BYTES_FMT, BYTES_ARG(name));
-        subject_show_inherited(group, call->txn, bytes_of_string(subject));
+        subject_show_inherited(group, call->txn, reader, bytes_of_string(subject));
     }
     return group;
 }
 
 static enum error groups_view(struct api_call *call)
 {
-    return name_page_view(call, TABLE_GROUPS, "groups", show_group);
+    return name_page_view(call, TABLE_GROUPS, OWNED_GROUP, "groups", show_group);
 }
 
 static enum error group_view(struct api_call *call)
 {
-    call->answer = group_json(call->txn, call->name);
+    call->answer = owned_find(call->txn, &group_handler, call->name);
     return call->answer != NULL ? OK : fail(call->why, ERROR_NOT_FOUND, no_group);
 }
 
@@ -347,13 +349,14 @@ const struct setting_handler group_handler = {
     .owned = OWNED_GROUP,    .find = group_json};
 
 const struct route routes_groups[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_ADMIN, .view = groups_view,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_REVIEW, .view = groups_view,
               .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups/{group}", ACCESS_ADMIN, .view = group_view),
-    API_ROUTE(HTTP_PUT_, "/api/v1/groups/{group}", ACCESS_ADMIN, .body = API_BODY_JSON,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups/{group}", ACCESS_REVIEW,
+              .owned = &group_handler, .view = group_view),
+    API_ROUTE(HTTP_PUT_, "/api/v1/groups/{group}", ACCESS_OWNER, .body = API_BODY_JSON,
               .setting = &group_handler, .change = group_put, .retries = true,
               .waits_for_all = true, .view = group_view),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/groups/{group}", ACCESS_ADMIN, .change = group_delete,
-              .reads_first = true, .waits_for_all = true),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/groups/{group}", ACCESS_OWNER, .owned = &group_handler,
+              .change = group_delete, .reads_first = true, .waits_for_all = true),
     {},
 };

@@ -358,7 +358,7 @@ const struct setting_handler issuer_handler = {&form_kinds[KIND_ISSUER], issuers
                                                issuer_delete};
 
 const struct route routes_issuers[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/issuers", ACCESS_ADMIN, .view = issuers_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/issuers", ACCESS_AUDIT, .view = issuers_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/issuers/{issuer}", ACCESS_ADMIN, .check = subject_check_name,
               .body = API_BODY_JSON, .state_size = sizeof(struct keys_wait),
               .setting = &issuer_handler, .change = issuer_put, .waits_for_all = true,

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "store/catalog/config/owners.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
@@ -12,12 +13,17 @@
  * "after". */
 
 struct api_call;
+struct owner_reader;
 
 constexpr unsigned NAME_PAGE_MAX = 1000;
 
-/* Set the answer to {key: [...]}, with what show makes of each name in the table (NULL: skip it).
+/* Returns a new item for the name, or NULL to skip it. */
+typedef json_t *(*name_page_show)(struct api_call *call, const struct owner_reader *reader,
+                                  struct bytes name);
+
+/* Set the answer to {key: [...]}, with an item for each name in the table that the caller may read.
  * ERROR_INVALID: the query is malformed. */
-enum error name_page_view(struct api_call *call, enum table table, const char *key,
-                          json_t *(*show)(struct api_call *call, struct bytes name));
+enum error name_page_view(struct api_call *call, enum table table, enum owned_kind kind,
+                          const char *key, name_page_show show);
 
 #endif

@@ -9,39 +9,53 @@
 #include "base/text/duration.h"
 #include "node/access/bindings.h"
 #include "node/access/key_ends.h"
+#include "node/access/owner_rights.h"
 #include "node/access/robot_key.h"
 #include "node/api/access/name_page.h"
 #include "node/api/access/subjects.h"
 #include "node/api/access/users.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/setting.h"
 #include "node/core/log_time.h"
 #include "node/http/response.h"
 #include "store/catalog/access/account_name.h"
+#include "store/catalog/access/key_holders.h"
+#include "store/catalog/access/last_uses.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/table.h"
 
-constexpr uint64_t LIFE_DEFAULT_MS = 90ull * 24 * 3600 * 1000;
 constexpr uint64_t OVERLAP_DEFAULT_MS = 24 * 3600 * 1000;
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static json_t *keys_json(const struct robot_key *keys, size_t n, uint64_t now_ms)
+static json_t *key_json(struct catalog_txn *txn, const struct robot_key *key, uint64_t now_ms)
+{
+    char made[CLOCK_TEXT_MAX], expires[CLOCK_TEXT_MAX];
+    json_t *object;
+
+    clock_format(key->made_ms, made);
+    clock_format(key->ends_ms, expires);
+    object = json_pack("{s:o, s:s, s:s, s:b}", "name", json_of_text(key->name), "made", made,
+                       "expires", expires, "valid", key->ends_ms > now_ms);
+    if (key->receiver.size > 0) {
+        json_object_set_new(object, "receiver", json_of_text(key->receiver));
+        json_object_set_new(object, "pull_only", json_boolean(key_is_demoted(txn, key->hash)));
+    }
+    last_use_show(object, txn, USED_KEY, key->hash);
+    return object;
+}
+
+static json_t *keys_json(struct catalog_txn *txn, const struct robot_key *keys, size_t n,
+                         uint64_t now_ms)
 {
     json_t *list = json_array();
 
     for (size_t i = 0; i < n; i++) {
-        char made[CLOCK_TEXT_MAX], expires[CLOCK_TEXT_MAX];
-
-        clock_format(keys[i].made_ms, made);
-        clock_format(keys[i].ends_ms, expires);
-        json_array_append_new(list, json_pack("{s:s%, s:s, s:s, s:b}", "name",
-                                              (const char *)keys[i].name.data, keys[i].name.size,
-                                              "made", made, "expires", expires, "valid",
-                                              keys[i].ends_ms > now_ms));
+        json_array_append_new(list, key_json(txn, &keys[i], now_ms));
     }
     if (robot_key_ends_soon(keys, n, now_ms)) {
         json_object_set_new(json_array_get(list, n - 1), "ends_soon", json_true());
@@ -50,7 +64,8 @@ static json_t *keys_json(const struct robot_key *keys, size_t n, uint64_t now_ms
 }
 
 /* NULL: there is no such robot. */
-static json_t *show_robot(struct api_call *call, struct bytes name)
+static json_t *show_robot(struct api_call *call, const struct owner_reader *reader,
+                          struct bytes name)
 {
     struct robot_key keys[ROBOT_KEYS_MAX];
     size_t n = catalog_robot_keys(call->txn, name, keys);
@@ -62,23 +77,29 @@ static json_t *show_robot(struct api_call *call, struct bytes name)
     }
     robot = json_pack("{s:o, s:o, s:o, s:o}", "name", json_of_text(name), "person",
                       json_of_text(user.person), "bindings", grants_json(user.bindings, 0), "keys",
-                      keys_json(keys, n, agreed_time_ms(call->worker)));
+                      keys_json(call->txn, keys, n, agreed_time_ms(call->worker)));
     if (account_lacks_person(call->txn, &user)) {
         json_object_set_new(robot, "person_removed", json_true());
     }
     subject_show_deny(robot, user.bindings);
-    subject_show_inherited(robot, call->txn, name);
-    return robot;
+    subject_show_inherited(robot, call->txn, reader, name);
+    last_use_show(robot, call->txn, USED_ACCOUNT, name);
+    return owned_show(call->txn, OWNED_ROBOT, name, robot);
 }
 
 static enum error robots_view(struct api_call *call)
 {
-    return name_page_view(call, TABLE_ROBOTS, "robots", show_robot);
+    return name_page_view(call, TABLE_ROBOTS, OWNED_ROBOT, "robots", show_robot);
 }
 
 static enum error robot_view(struct api_call *call)
 {
-    call->answer = show_robot(call, call->name);
+    struct owner_reader reader;
+
+    json_decref(call->answer); /* That of account_put(). */
+    owned_open_reader(call, &reader);
+    call->answer = show_robot(call, &reader, call->name);
+    owner_reader_close(&reader);
     return call->answer != NULL ? OK : fail(call->why, ERROR_NOT_FOUND, "there is no such robot");
 }
 
@@ -153,7 +174,7 @@ static enum error read_robot(struct api_call *call, struct bytes *person, uint64
 static enum error robot_create(struct api_call *call, struct new_key *key)
 {
     struct user_record robot = {.name = call->name};
-    uint64_t life_ms = LIFE_DEFAULT_MS;
+    uint64_t life_ms = ROBOT_KEY_LIFE_DEFAULT;
     struct buffer bindings;
     enum error error;
 
@@ -193,6 +214,18 @@ static enum error robot_put(struct api_call *call)
     return error;
 }
 
+static enum error robot_patch(struct api_call *call)
+{
+    if (!catalog_is_robot(call->txn, call->name)) {
+        return api_not_found(call, "robot", "robot");
+    }
+    if (json_object_get(call->body, "expires") != NULL) {
+        return fail(call->why, ERROR_INVALID,
+                    "the robot: expires applies only to a new key: see `caisson robot rotate`");
+    }
+    return account_put(call, true);
+}
+
 static enum error robot_rotate(struct api_call *call)
 {
     static const char *const allowed[] = {"overlap", "expires", NULL};
@@ -226,16 +259,22 @@ const struct setting_handler robot_handler = {
     .owned = OWNED_ROBOT,    .find = robot_find};
 
 const struct route routes_robots[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots", ACCESS_ADMIN, .view = robots_view,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots", ACCESS_REVIEW, .view = robots_view,
               .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .view = robot_view),
-    API_ROUTE(HTTP_PUT_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .check = subject_check_name,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots/{robot}", ACCESS_REVIEW,
+              .owned = &robot_handler, .view = robot_view),
+    API_ROUTE(HTTP_PUT_, "/api/v1/robots/{robot}", ACCESS_OWNER, .check = subject_check_name,
               .body = API_BODY_JSON, .state_size = sizeof(struct new_key),
               .setting = &robot_handler, .change = robot_put, .waits_for_all = true,
               .view = new_key_view, .status = 201),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .change = robot_delete),
-    API_ROUTE(HTTP_POST_, "/api/v1/robots/{robot}/keys", ACCESS_ADMIN, .check = subject_check_name,
-              .body = API_BODY_OPTIONAL, .state_size = sizeof(struct new_key), .patterns = "robots",
-              .change = robot_rotate, .waits_for_all = true, .view = new_key_view, .status = 201),
+    API_ROUTE(HTTP_PATCH_, "/api/v1/robots/{robot}", ACCESS_OWNER, .owned = &robot_handler,
+              .check = subject_check_name, .body = API_BODY_JSON, .setting = &robot_handler,
+              .change = robot_patch, .retries = true, .waits_for_all = true, .view = robot_view),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/robots/{robot}", ACCESS_OWNER, .owned = &robot_handler,
+              .change = robot_delete),
+    API_ROUTE(HTTP_POST_, "/api/v1/robots/{robot}/keys", ACCESS_OWNER, .owned = &robot_handler,
+              .check = subject_check_name, .body = API_BODY_OPTIONAL,
+              .state_size = sizeof(struct new_key), .patterns = "robots", .change = robot_rotate,
+              .waits_for_all = true, .view = new_key_view, .status = 201),
     {},
 };

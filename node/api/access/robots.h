@@ -9,6 +9,7 @@
  *   GET    /api/v1/robots/{robot}
  *   PUT    /api/v1/robots/{robot}         {"person", "bindings", "expires": "90d"}: create; 201
  *                                         {"name", "key", "expires"}
+ *   PATCH  /api/v1/robots/{robot}         {"person", "bindings", "owner"}; omitted members stay
  *   POST   /api/v1/robots/{robot}/keys    {"overlap": "24h", "expires"}: a further key; 201
  *   DELETE /api/v1/robots/{robot}         204
  *

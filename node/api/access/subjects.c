@@ -5,14 +5,20 @@
 #include "base/json.h"
 #include "base/text/document.h"
 #include "node/access/bindings.h"
+#include "node/access/owner_rights.h"
+#include "node/api/access/groups.h"
+#include "node/api/access/robots.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/setting.h"
 #include "node/core/log_time.h"
+#include "node/http/exchange.h"
 #include "promotion/views/shortfalls.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/deny_rules.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/last_uses.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
@@ -128,31 +134,56 @@ static json_t *grant_json(const struct grant *grant, struct bytes through)
     return object;
 }
 
-static void list_grants(void *answer, struct bytes through, struct bytes grants)
+struct grant_listing {
+    json_t *object;
+    const struct owner_reader *reader; /* NULL: the subject itself asks, and sees all. */
+};
+
+static bool is_hidden(const struct grant_listing *listing, struct bytes through)
+{
+    return listing->reader != NULL && through.size > 0 &&
+           !bytes_equal_string(through, SUBJECT_ANONYMOUS) &&
+           !owner_reader_sees(listing->reader, OWNED_GROUP, through);
+}
+
+static void append_grants(json_t *lists, struct bytes through, struct bytes grants)
 {
     struct grant grant;
 
     GRANT_FOR_EACH (grant, grants) {
         const char *list = (grant.bits & GRANT_DENIES) != 0 ? "deny" : "grants";
 
-        json_array_append_new(json_object_get(answer, list), grant_json(&grant, through));
+        json_array_append_new(json_object_get(lists, list), grant_json(&grant, through));
     }
 }
 
-static void list_inherited(void *object, struct bytes through, struct bytes grants)
+static void list_grants(void *data, struct bytes through, struct bytes grants)
 {
-    if (through.size == 0 || bytes_equal(grants, NO_GRANTS)) {
+    const struct grant_listing *listing = data;
+
+    if (!is_hidden(listing, through)) {
+        append_grants(listing->object, through, grants);
+    }
+}
+
+static void list_inherited(void *data, struct bytes through, struct bytes grants)
+{
+    const struct grant_listing *listing = data;
+    json_t *object = listing->object;
+
+    if (through.size == 0 || bytes_equal(grants, NO_GRANTS) || is_hidden(listing, through)) {
         return;
     }
     if (json_object_get(object, "inherited") == NULL) {
         json_object_set_new(object, "inherited", json_pack("{s:[], s:[]}", "grants", "deny"));
     }
-    list_grants(json_object_get(object, "inherited"), through, grants);
+    append_grants(json_object_get(object, "inherited"), through, grants);
 }
 
-void subject_show_inherited(json_t *object, struct catalog_txn *txn, struct bytes subject)
+void subject_show_inherited(json_t *object, struct catalog_txn *txn,
+                            const struct owner_reader *reader, struct bytes subject)
 {
-    subject_walk(txn, subject, list_inherited, object);
+    subject_walk(txn, subject, list_inherited, &(struct grant_listing){object, reader});
 }
 
 /* Does the subject have a password in this registry? */
@@ -186,16 +217,20 @@ json_t *subject_groups_json(struct catalog_txn *txn, struct bytes subject)
 static json_t *account_json(struct catalog_txn *txn, const struct user_record *user)
 {
     struct external_identity person;
-    json_t *sources = json_array();
+    json_t *sources = json_array(), *object;
 
     EXTERNAL_IDENTITY_FOR_EACH (person, txn, user->name) {
         json_array_append_new(sources, json_of_text(person.provider));
     }
-    return json_pack("{s:o, s:o, s:b}", "groups", subject_groups_json(txn, user->name), "sources",
-                     sources, "disabled", user->is_blocked);
+    object = json_pack("{s:o, s:o, s:b}", "groups", subject_groups_json(txn, user->name), "sources",
+                       sources, "disabled", user->is_blocked);
+    last_use_show(object, txn, USED_ACCOUNT, user->name);
+    return object;
 }
 
-static enum error show_subject(struct api_call *call, struct bytes name)
+/* reader: as in struct grant_listing. */
+static enum error show_subject(struct api_call *call, const struct owner_reader *reader,
+                               struct bytes name)
 {
     struct subject subject;
 
@@ -205,8 +240,9 @@ static enum error show_subject(struct api_call *call, struct bytes name)
     }
     call->answer = json_pack("{s:o, s:b, s:[], s:[]}", "subject", json_of_text(name),
                              "has_password", has_password(call->txn, &subject), "grants", "deny");
-    subject_walk(call->txn, name, list_grants, call->answer);
-    if (!subject.is_group && api_query(call, "account").size > 0) {
+    subject_walk(call->txn, name, list_grants, &(struct grant_listing){call->answer, reader});
+    if (!subject.is_group && api_query(call, "account").size > 0 &&
+        (reader == NULL || reader->reads_all)) {
         json_object_set_new(call->answer, "account", account_json(call->txn, &subject.user));
     }
     return OK;
@@ -214,12 +250,48 @@ static enum error show_subject(struct api_call *call, struct bytes name)
 
 static enum error subject_view(struct api_call *call)
 {
-    return show_subject(call, call->name);
+    struct owner_reader reader;
+    enum error error;
+
+    owned_open_reader(call, &reader);
+    error = show_subject(call, &reader, call->name);
+    owner_reader_close(&reader);
+    return error;
 }
 
 static enum error own_view(struct api_call *call)
 {
-    return show_subject(call, call->actor);
+    return show_subject(call, NULL, call->actor);
+}
+
+/* The kind of setting that has the subject's grants, if that is a group or a robot that the caller
+ * may read; otherwise NULL. */
+static const struct setting_handler *readable_kind(const struct api_call *call,
+                                                   const struct subject *subject)
+{
+    const struct setting_handler *handler = subject->is_group ? &group_handler : &robot_handler;
+
+    return subject->is_known &&
+                   owned_is_readable(call->exchange, call->txn, handler->owned, subject->name)
+               ? handler
+               : NULL;
+}
+
+static enum error subject_get(struct api_call *call)
+{
+    struct subject subject;
+
+    if (bytes_equal(call->name, call->actor)) {
+        return own_view(call);
+    }
+    subject_read(call->txn, call->name, &subject);
+    if (!exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE) &&
+        readable_kind(call, &subject) == NULL) {
+        return fail(call->why, ERROR_DENIED,
+                    "you may list the permissions only of your team's groups and robots: others "
+                    "need audit:**");
+    }
+    return subject_view(call);
 }
 
 static enum error shortfalls_view(struct api_call *call)
@@ -313,6 +385,22 @@ static enum error apply_change(struct bytes subject, struct grant_list *list,
     return error != OK ? error : grants_add(list, &asked->more, why);
 }
 
+static enum error check_changer(struct api_call *call, const struct subject *subject)
+{
+    const struct setting_handler *handler;
+
+    if (exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)) {
+        return OK;
+    }
+    handler = readable_kind(call, subject);
+    return handler != NULL
+               ? owned_check_change(call, handler, subject->name)
+               : fail(
+                     call->why, ERROR_DENIED,
+                     "you may change the permissions only of your team's groups and robots: add "
+                     "a user to such a group with `caisson group update`, or ask an administrator");
+}
+
 static enum error subject_post(struct api_call *call)
 {
     struct bytes text = call->name, old;
@@ -322,10 +410,11 @@ static enum error subject_post(struct api_call *call)
     struct buffer grants;
     enum error error = read_change(call->body, &asked, call->why);
 
+    subject_read(call->txn, text, &subject);
+    error = error != OK ? error : check_changer(call, &subject);
     if (error != OK) {
         return error;
     }
-    subject_read(call->txn, text, &subject);
     if (!subject.is_known) {
         return refuse_unknown(text, call->why);
     }
@@ -395,11 +484,11 @@ const struct setting_handler everybody_handler = {&form_kinds[KIND_EVERYBODY], e
 
 const struct route routes_subjects[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/own", ACCESS_LOGIN, .view = own_view),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/shortfalls", ACCESS_ADMIN,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/shortfalls", ACCESS_AUDIT,
               .view = shortfalls_view, .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN,
-              .view = subject_view),
-    API_ROUTE(HTTP_POST_, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN, .body = API_BODY_JSON,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/subjects/{subject}", ACCESS_REVIEW,
+              .view = subject_get),
+    API_ROUTE(HTTP_POST_, "/api/v1/access/subjects/{subject}", ACCESS_OWNER, .body = API_BODY_JSON,
               .patterns = "subjects", .change = subject_post, .retries = true,
               .waits_for_all = true, .view = subject_view),
     {},

@@ -9,6 +9,7 @@
 
 struct api_call;
 struct catalog_txn;
+struct owner_reader;
 
 /* The rights of a subject: a user or robot, "group:NAME" or "anonymous". The table ends with a row
  * of zeros.
@@ -18,7 +19,9 @@ struct catalog_txn;
  *                                            "through": "group:web")(, "administers_cluster")}],
  *                                            "deny": [...]}; its own grants have no "through"
  *   POST /api/v1/access/subjects/{subject}   {"grant": [...], "revoke": [...], "deny": [...]}, each
- *                                            as the bindings of a user; answers like GET */
+ *                                            as the bindings of a user; answers like GET
+ *
+ * A team's leads and auditors reach only its groups and robots. */
 extern const struct route routes_subjects[];
 
 /* --- for all kinds of subjects ---------------------------------------------------------------- */
@@ -33,8 +36,9 @@ enum error subject_replace_grants(struct api_call *call, struct buffer *out);
 /* Add "deny" to the object if the packed grants have any refusals. */
 void subject_show_deny(json_t *object, struct bytes grants);
 /* Add "inherited": {"grants", "deny"} to an item of a list, if the subject has any through groups
- * or as everybody. */
-void subject_show_inherited(json_t *object, struct catalog_txn *txn, struct bytes subject);
+ * that the reader sees, or as everybody. */
+void subject_show_inherited(json_t *object, struct catalog_txn *txn,
+                            const struct owner_reader *reader, struct bytes subject);
 /* The names of its groups, also through other groups. The caller owns the list. */
 json_t *subject_groups_json(struct catalog_txn *txn, struct bytes subject);
 /* Does the subject have a password in this registry, which can be changed here? */

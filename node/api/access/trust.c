@@ -338,7 +338,7 @@ const struct setting_handler trust_handler = {&form_kinds[KIND_TRUST], trust_rul
                                               trust_put, trust_delete};
 
 const struct route routes_trust[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/trust", ACCESS_ADMIN, .view = trust_view,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/trust", ACCESS_AUDIT, .view = trust_view,
               .is_long = true),
     ROUTE(HTTP_POST_, "/api/v1/trust", ACCESS_ADMIN, post_trial),
     API_ROUTE(HTTP_PUT_, "/api/v1/trust/{rule}", ACCESS_ADMIN, .body = API_BODY_JSON,

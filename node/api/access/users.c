@@ -14,11 +14,13 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/setting.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/imported.h"
+#include "store/catalog/access/last_uses.h"
 #include "store/catalog/access/places.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
@@ -45,7 +47,8 @@ static json_t *user_json(const struct user_record *user)
     return object;
 }
 
-static json_t *show_user(struct api_call *call, struct bytes name)
+static json_t *show_user(struct api_call *call, const struct owner_reader *reader,
+                         struct bytes name)
 {
     struct user_record user;
     json_t *object;
@@ -60,13 +63,14 @@ static json_t *show_user(struct api_call *call, struct bytes name)
     if (user.is_blocked) {
         json_object_set_new(object, "disabled", json_true());
     }
-    subject_show_inherited(object, call->txn, name);
+    last_use_show(object, call->txn, USED_ACCOUNT, name);
+    subject_show_inherited(object, call->txn, reader, name);
     return object;
 }
 
 static enum error users_view(struct api_call *call)
 {
-    return name_page_view(call, TABLE_USERS, "users", show_user);
+    return name_page_view(call, TABLE_USERS, OWNED_NONE, "users", show_user);
 }
 
 static enum error user_view(struct api_call *call)
@@ -364,7 +368,8 @@ enum error account_put(struct api_call *call, bool is_robot)
     if (error == OK && (password.size == 0 || set_password(call, password, &user))) {
         /* A script may repeat the current password. Files of settings have none. */
         error = bytes_equal(user.hash, old.hash) ? OK : check_not_own_key(call);
-        if (error == OK && (is_new || !is_unchanged(&old, user))) {
+        if (error == OK && (is_new || !is_unchanged(&old, user) ||
+                            (is_robot && owned_changes_owner(call, OWNED_ROBOT)))) {
             write_user(call, user);
         }
         call->status = is_new ? 201 : 200;
@@ -435,9 +440,9 @@ const struct setting_handler user_handler = {&form_kinds[KIND_USER], users_expor
                                              user_delete, .hidden = user_find};
 
 const struct route routes_users[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users", ACCESS_ADMIN, .view = users_view,
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users", ACCESS_AUDIT, .view = users_view,
               .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users/{user}", ACCESS_ADMIN, .view = user_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users/{user}", ACCESS_AUDIT, .view = user_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .state_size = sizeof(struct hashing), .setting = &user_handler, .change = user_put,
               .retries = true, .waits_for_all = true),

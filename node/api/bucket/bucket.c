@@ -236,7 +236,7 @@ const struct setting_handler bucket_handler = {&form_kinds[KIND_BUCKET], buckets
                                                bucket_put};
 
 const struct route routes_bucket[] = {
-    API_ROUTE(HTTP_GET_, PATH, ACCESS_ADMIN, .view = bucket_show),
+    API_ROUTE(HTTP_GET_, PATH, ACCESS_AUDIT, .view = bucket_show),
     ROUTE_WITH_DRY_RUN(HTTP_PUT_, PATH, ACCESS_ADMIN, put_bucket),
     API_ROUTE(HTTP_DELETE_, PATH, ACCESS_ADMIN, .change = bucket_delete, .waits_for_all = true),
     {},

@@ -152,7 +152,7 @@ static void get_certificate(struct exchange *exchange)
 
 const struct route routes_ca[] = {
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/ca.crt", ACCESS_PUBLIC, get_certificate),
-    API_ROUTE(HTTP_GET_, "/api/v1/cluster/ca", ACCESS_ADMIN, .view = ca_view),
+    API_ROUTE(HTTP_GET_, "/api/v1/cluster/ca", ACCESS_AUDIT, .view = ca_view),
     API_ROUTE(HTTP_POST_, "/api/v1/cluster/ca", ACCESS_ADMIN, .change = ca_post,
               .reads_first = true, .waits_for_all = true, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/cluster/ca/former", ACCESS_ADMIN, .change = former_delete,

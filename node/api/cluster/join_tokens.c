@@ -183,7 +183,7 @@ static enum error invitation_delete(struct api_call *call)
 }
 
 const struct route routes_join_tokens[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/join-tokens", ACCESS_ADMIN, .view = invitation_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/join-tokens", ACCESS_AUDIT, .view = invitation_list),
     API_ROUTE(HTTP_DELETE_, "/api/v1/join-tokens/{token}", ACCESS_ADMIN,
               .change = invitation_delete, .reads_first = true),
     API_ROUTE(HTTP_POST_, "/api/v1/join-tokens", ACCESS_ADMIN, .body = API_BODY_OPTIONAL,

@@ -134,7 +134,7 @@ static enum error preview_get(struct api_call *call)
 }
 
 const struct route routes_gc[] = {
-    LEADER_ROUTE(HTTP_GET_, "/api/v1/gc", ACCESS_ADMIN, .view = gc_get, .is_local = true,
+    LEADER_ROUTE(HTTP_GET_, "/api/v1/gc", ACCESS_AUDIT, .view = gc_get, .is_local = true,
                  .is_long = true),
     ROUTE(HTTP_POST_, "/api/v1/gc", ACCESS_ADMIN, post_gc),
     API_ROUTE(HTTP_GET_, "/api/v1/gc/preview", ACCESS_ADMIN, .view = preview_get, .is_long = true),

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/mailbox.h"
 #include "base/random.h"
+#include "node/api/events/webhooks.h"
 #include "node/api/operation.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/outbound.h"
@@ -114,7 +115,8 @@ static void test_start(struct api_call *call)
 }
 
 const struct route routes_webhook_test[] = {
-    API_ROUTE(HTTP_POST_, "/api/v1/webhooks/{webhook}/test", ACCESS_ADMIN,
-              .state_size = sizeof(struct test), .view = test_check, .then = test_start),
+    API_ROUTE(HTTP_POST_, "/api/v1/webhooks/{webhook}/test", ACCESS_OWNER,
+              .owned = &webhook_handler, .state_size = sizeof(struct test), .view = test_check,
+              .then = test_start),
     {},
 };

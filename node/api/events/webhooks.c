@@ -5,8 +5,10 @@
 #include "base/json.h"
 #include "base/pack.h"
 #include "base/text/document.h"
+#include "node/access/owner_rights.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/setting.h"
 #include "node/events/backlog.h"
 #include "node/events/event.h"
@@ -87,7 +89,7 @@ static json_t *webhook_json(struct catalog_txn *txn, const struct webhook_record
     json_t *object = named_settings(record);
 
     json_object_set_new(object, "state", state_json(txn, record));
-    return object;
+    return owned_show(txn, OWNED_WEBHOOK, record->name, object);
 }
 
 static enum error webhook_show(struct api_call *call)
@@ -105,10 +107,15 @@ static enum error webhook_list(struct api_call *call)
 {
     json_t *all = json_array();
     struct webhook_record record;
+    struct owner_reader reader;
 
+    owned_open_reader(call, &reader);
     WEBHOOK_FOR_EACH (record, call->txn) {
-        json_array_append_new(all, webhook_json(call->txn, &record));
+        if (owner_reader_sees(&reader, OWNED_WEBHOOK, record.name)) {
+            json_array_append_new(all, webhook_json(call->txn, &record));
+        }
     }
+    owner_reader_close(&reader);
     call->answer = json_pack("{s:o}", "webhooks", all);
     return OK;
 }
@@ -347,13 +354,16 @@ const struct setting_handler webhook_handler = {
     .conceal = webhook_conceal, .owned = OWNED_WEBHOOK, .find = find_settings};
 
 const struct route routes_webhooks[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/webhooks", ACCESS_ADMIN, .view = webhook_list, .is_long = true),
-    API_ROUTE(HTTP_GET_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .view = webhook_show),
-    API_ROUTE(HTTP_PUT_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .body = API_BODY_JSON,
+    API_ROUTE(HTTP_GET_, "/api/v1/webhooks", ACCESS_REVIEW, .view = webhook_list, .is_long = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/webhooks/{webhook}", ACCESS_REVIEW, .owned = &webhook_handler,
+              .view = webhook_show),
+    API_ROUTE(HTTP_PUT_, "/api/v1/webhooks/{webhook}", ACCESS_OWNER, .body = API_BODY_JSON,
               .reads_first = true, .setting = &webhook_handler, .change = webhook_put,
               .view = webhook_show),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .change = webhook_delete),
-    API_ROUTE(HTTP_POST_, "/api/v1/webhooks/{webhook}/resend", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .reads_first = true, .change = webhook_resend, .view = webhook_show),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/webhooks/{webhook}", ACCESS_OWNER, .owned = &webhook_handler,
+              .change = webhook_delete),
+    API_ROUTE(HTTP_POST_, "/api/v1/webhooks/{webhook}/resend", ACCESS_OWNER,
+              .owned = &webhook_handler, .body = API_BODY_JSON, .reads_first = true,
+              .change = webhook_resend, .view = webhook_show),
     {},
 };

@@ -51,7 +51,7 @@ const struct route routes_lists[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/search", ACCESS_LOGIN, .view = search_get,
               .state_size = sizeof(struct findings_search),
               .state_release = findings_release_search, .is_long = true),
-    API_ROUTE(HTTP_GET_, "/api/v1/usage", ACCESS_ADMIN, .view = usage_get, .is_long = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/usage", ACCESS_AUDIT, .view = usage_get, .is_long = true),
     API_ROUTE(HTTP_GET_, "/helm/index.yaml", ACCESS_LOGIN, .view = charts_get,
               .state_size = sizeof(json_t *), .state_release = charts_release, .is_long = true),
     API_ROUTE(HTTP_GET_, "/helm/{name}/index.yaml", ACCESS_LOGIN, .view = charts_get,

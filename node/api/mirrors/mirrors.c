@@ -263,8 +263,8 @@ const struct setting_handler mirror_handler = {&form_kinds[KIND_MIRROR], mirrors
                                                mirror_delete};
 
 const struct route routes_mirrors[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/mirrors", ACCESS_ADMIN, .view = mirror_list),
-    API_ROUTE(HTTP_GET_, "/api/v1/mirrors/{mirror}", ACCESS_ADMIN, .view = mirror_show),
+    API_ROUTE(HTTP_GET_, "/api/v1/mirrors", ACCESS_AUDIT, .view = mirror_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/mirrors/{mirror}", ACCESS_AUDIT, .view = mirror_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/mirrors/{mirror}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .setting = &mirror_handler, .change = mirror_put, .waits_for_all = true,
               .view = mirror_show),
@@ -272,7 +272,7 @@ const struct route routes_mirrors[] = {
               .waits_for_all = true),
     API_ROUTE(HTTP_POST_, "/api/v1/mirrors/{mirror}/run", ACCESS_ADMIN, .change = mirror_run,
               .waits_for_all = true),
-    API_ROUTE(HTTP_GET_, "/api/v1/mirrors/{mirror}/status", ACCESS_ADMIN, .view = mirror_status,
+    API_ROUTE(HTTP_GET_, "/api/v1/mirrors/{mirror}/status", ACCESS_AUDIT, .view = mirror_status,
               .is_long = true),
     {},
 };

@@ -10,7 +10,9 @@
 #include "node/api/forms/pipeline_yaml.h"
 #include "node/api/forms/zone_rules.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/promotion/excerpts.h"
+#include "node/api/promotion/standing.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/readable.h"
 #include "node/api/setting.h"
@@ -31,7 +33,10 @@
 #include "promotion/record/promotion.h"
 #include "promotion/views/gate_urls.h"
 #include "promotion/views/view.h"
+#include "store/catalog/access/groups.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -65,6 +70,10 @@ enum error pipeline_list(struct api_call *call)
                             stamp_json(call->txn, policy.time_ms), "by", json_of_text(policy.actor),
                             "document", view_document(policy.document, false), "change_waits",
                             (int)waits));
+        owned_show(call->txn, OWNED_PIPELINE, policy.name,
+                   json_array_get(list, json_array_size(list) - 1));
+        json_object_set_new(json_array_get(list, json_array_size(list) - 1), "standing",
+                            standing_json(call->exchange, call->txn, policy.name));
         if (bytes_equal(api_query(call, "yaml"), policy.name)) {
             pipeline_yaml_add(json_array_get(list, json_array_size(list) - 1));
         }
@@ -97,9 +106,12 @@ enum error pipeline_get(struct api_call *call)
                     "there is no such pipeline; create it with caisson apply -f FILE");
     }
     set_etag(call, &record.revision);
-    /* The record's text came from json_write(): if nothing is hidden, the answer has the same
-     * bytes. */
+    /* The record's text came from json_write(): if nothing is hidden and there is no owner, the
+     * answer has the same bytes. */
     call->answer = view_document(record.document, false);
+    if (number == 0) {
+        owned_show(call->txn, OWNED_PIPELINE, call->name, call->answer);
+    }
     return OK;
 }
 
@@ -251,14 +263,50 @@ enum error pipeline_check_name(struct api_call *call)
                       PIPELINE_NAME_MAX);
 }
 
+static bool has_receipts(struct catalog_txn *txn, struct bytes name, struct bytes repository)
+{
+    struct write_rule rule;
+
+    catalog_write_rule(txn, repository, &rule);
+    return bytes_equal(rule.pipeline, name);
+}
+
+/* The refusal of an overlap names the other pipeline and its stage. So a lead who reaches beyond
+ * the owner is only told that. Returns error otherwise. */
+static enum error hide_overlap(struct api_call *call, const struct pipeline *pipeline,
+                               enum error error)
+{
+    struct bytes owner = catalog_owner(call->txn, OWNED_PIPELINE, call->name);
+
+    if (owner.size == 0 || subject_rights(call->txn, call->actor, BYTES_NONE).is_administrator) {
+        return error;
+    }
+    for (size_t i = 0; i < pipeline->n_stages; i++) {
+        const struct stage *stage = &pipeline->stages[i];
+
+        if (!repository_glob_covers(owner, stage->repos.text) ||
+            (stage->receipts.size > 0 && !repository_glob_covers(owner, stage->receipts) &&
+             !has_receipts(call->txn, call->name, stage->receipts))) {
+            return fail(call->why, ERROR_DENIED,
+                        "stage %s reaches beyond the pipeline's owner " BYTES_FMT
+                        ": keep it within that pattern, or ask an administrator",
+                        stage->name, BYTES_ARG(owner));
+        }
+    }
+    return error;
+}
+
 /* The caller releases *out, also after an error. */
 static enum error check_document(struct api_call *call, struct bytes text, struct pipeline **out)
 {
     enum error error =
         pipeline_parse_at(catalog_level(call->txn), text, call->name, out, call->why);
 
-    error = error != OK ? error : policy_check(call->txn, *out, call->why);
-    return error != OK ? error : pipeline_check_keys(*out, call->why);
+    if (error != OK) {
+        return error;
+    }
+    error = policy_check(call->txn, *out, call->why);
+    return error != OK ? hide_overlap(call, *out, error) : pipeline_check_keys(*out, call->why);
 }
 
 /* Checks everything that needs no log entry, so that a bad document does not cost one. */

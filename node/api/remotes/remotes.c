@@ -133,8 +133,8 @@ void wanted_get_for_peer(struct exchange *exchange)
 /* --- the table -------------------------------------------------------------------------------- */
 
 const struct route routes_remotes[] = {
-    ROUTE(HTTP_GET_, "/api/v1/remotes", ACCESS_ADMIN, remotes_get),
-    ROUTE(HTTP_GET_, "/api/v1/remotes/{remote}", ACCESS_ADMIN, remote_get),
+    ROUTE(HTTP_GET_, "/api/v1/remotes", ACCESS_AUDIT, remotes_get),
+    ROUTE(HTTP_GET_, "/api/v1/remotes/{remote}", ACCESS_AUDIT, remote_get),
     API_ROUTE(HTTP_PUT_, "/api/v1/remotes/{remote}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .setting = &remote_handler, .change = remote_put, .waits_for_all = true,
               .view = remote_show),
@@ -146,7 +146,7 @@ const struct route routes_remotes[] = {
               .waits_for_all = true),
     API_ROUTE(HTTP_GET_, "/api/v1/remotes/{remote}/gone", ACCESS_ADMIN, .view = remote_list_gone,
               .is_long = true),
-    API_ROUTE(HTTP_GET_, "/api/v1/remotes/{remote}/drops", ACCESS_ADMIN,
+    API_ROUTE(HTTP_GET_, "/api/v1/remotes/{remote}/drops", ACCESS_AUDIT,
               .view = remote_list_blocked),
     API_ROUTE(HTTP_POST_, "/api/v1/remotes/{remote}/drops", ACCESS_ADMIN, .body = API_BODY_OPTIONAL,
               .change = remote_block, .has_more = remote_drop_has_more, .waits_for_all = true),

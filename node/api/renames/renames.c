@@ -253,7 +253,7 @@ const struct route routes_renames[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/renames", ACCESS_ADMIN, .body = API_BODY_JSON,
               .state_size = sizeof(struct renaming), .change = rename_step,
               .refused = rename_refused, .waits_for_all = true, .view = rename_show),
-    API_ROUTE(HTTP_GET_, "/api/v1/aliases", ACCESS_ADMIN, .view = alias_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/aliases", ACCESS_AUDIT, .view = alias_list),
     API_ROUTE(HTTP_DELETE_, "/api/v1/aliases", ACCESS_ADMIN, .change = alias_delete,
               .waits_for_all = true),
     {},

@@ -162,7 +162,7 @@ const struct setting_handler cache_handler = {&form_kinds[KIND_CACHE], caches_ex
                                               cache_delete};
 
 const struct route routes_caches[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/caches", ACCESS_ADMIN, .view = cache_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/caches", ACCESS_AUDIT, .view = cache_list),
     API_ROUTE(HTTP_PUT_, "/api/v1/caches", ACCESS_ADMIN, .body = API_BODY_JSON,
               .setting = &cache_handler, .change = cache_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/caches", ACCESS_ADMIN, .change = cache_delete),

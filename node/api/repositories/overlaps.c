@@ -43,6 +43,6 @@ static enum error overlap_list(struct api_call *call)
 }
 
 const struct route routes_overlaps[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/overlaps", ACCESS_ADMIN, .view = overlap_list, .is_long = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/overlaps", ACCESS_AUDIT, .view = overlap_list, .is_long = true),
     {},
 };

@@ -7,6 +7,8 @@
 #include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "node/access/owner_rights.h"
+#include "node/http/exchange.h"
 #include "promotion/retention/retention_plan.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
@@ -237,6 +239,24 @@ static void unranked_cb(void *data, struct bytes tag, bool goes)
     }
 }
 
+bool preview_covers(const struct exchange *viewer, struct catalog_txn *txn, struct bytes repository)
+{
+    struct access_view view;
+
+    if (viewer == NULL) {
+        return true;
+    }
+    exchange_view_access(viewer, txn, &view);
+    return owner_may_read(&view, repository);
+}
+
+static bool covers_cb(void *data, struct bytes repository)
+{
+    const struct search *search = data;
+
+    return preview_covers(search->preview->viewer, search->txn, repository);
+}
+
 void preview_run(struct catalog *catalog, struct preview *preview)
 {
     const struct list_position *after = &preview->after;
@@ -253,6 +273,7 @@ void preview_run(struct catalog *catalog, struct preview *preview)
     search->txn = &txn;
     search->plan.draft = preview->draft;
     search->plan.unranked_cb = unranked_cb;
+    search->plan.covers_cb = covers_cb;
     if (!is_first_page(preview)) {
         retention_plan_seek(&search->plan, after->repository, after->number, after->name);
     }

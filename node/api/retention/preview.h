@@ -15,9 +15,12 @@ constexpr unsigned PREVIEW_ROWS_MAX = 10000;
 constexpr unsigned PREVIEW_READ_MS = 20;
 
 struct catalog;
+struct catalog_txn;
+struct exchange;
 
 struct preview {
     /* Set by the owner, who keeps what they borrow. */
+    const struct exchange *viewer; /* See preview_covers(). */
     uint64_t now_ms;
     struct bytes only;                  /* Name of the only rule to apply; empty: all rules. */
     const struct retention_rule *draft; /* A rule to take as if it had been put; may be NULL. */
@@ -40,5 +43,10 @@ struct preview {
  * so later rules and repositories may be judged in newer states of the catalog. */
 void preview_run(struct catalog *catalog, struct preview *preview);
 void preview_release(struct preview *preview);
+
+/* Previews cover only the repositories on which the caller of this exchange has audit or admin.
+ * NULL: all. */
+bool preview_covers(const struct exchange *viewer, struct catalog_txn *txn,
+                    struct bytes repository);
 
 #endif

@@ -157,8 +157,8 @@ static bool next_repository(struct batch *batch)
     return false;
 }
 
-json_t *preview_batch_run(struct catalog *catalog, const struct retention_rule *const *drafts,
-                          size_t n, uint64_t now_ms)
+json_t *preview_batch_run(struct catalog *catalog, const struct exchange *viewer,
+                          const struct retention_rule *const *drafts, size_t n, uint64_t now_ms)
 {
     struct batch *batch = memory_alloc(sizeof *batch);
     json_t *list = json_array();
@@ -170,7 +170,9 @@ json_t *preview_batch_run(struct catalog *catalog, const struct retention_rule *
     }
     read_begin(batch);
     while (!background_is_canceled() && next_repository(batch)) {
-        judge_drafts(batch);
+        if (preview_covers(viewer, &batch->txn, table_key_view(&batch->repository))) {
+            judge_drafts(batch);
+        }
         read_renew(batch);
     }
     catalog_read_end(&batch->txn);

@@ -4,8 +4,10 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/access/owner_rights.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/read.h"
 #include "node/api/remotes/settings.h"
 #include "node/api/retention/preview.h"
@@ -43,7 +45,7 @@ static json_t *stored_rule_json(struct catalog_txn *txn, const struct retention_
 
     json_object_set_new(object, "changed", stamp_json(txn, rule->changed_ms));
     json_object_set_new(object, "by", json_of_text(rule->actor));
-    return object;
+    return owned_show(txn, OWNED_RETENTION, rule->name, object);
 }
 
 static enum error rule_show(struct api_call *call)
@@ -60,11 +62,16 @@ static enum error rule_show(struct api_call *call)
 static enum error rule_list(struct api_call *call)
 {
     json_t *list = json_array();
+    struct owner_reader reader;
     struct retention_rule rule;
 
+    owned_open_reader(call, &reader);
     RETENTION_RULE_FOR_EACH (rule, call->txn) {
-        json_array_append_new(list, stored_rule_json(call->txn, &rule));
+        if (owner_reader_sees(&reader, OWNED_RETENTION, rule.name)) {
+            json_array_append_new(list, stored_rule_json(call->txn, &rule));
+        }
     }
+    owner_reader_close(&reader);
     call->answer = json_pack("{s:o}", "retention", list);
     return OK;
 }
@@ -202,6 +209,7 @@ static struct preview *preview_of(struct exchange *exchange)
 
 static void search(struct exchange *exchange)
 {
+    preview_of(exchange)->viewer = exchange;
     preview_run(exchange_worker(exchange)->catalog, preview_of(exchange));
 }
 
@@ -282,6 +290,11 @@ static enum error preview_read(struct api_call *call)
     if (preview->only.size > RETENTION_RULE_NAME_MAX) {
         return fail(call->why, ERROR_INVALID, "retention must be the name of a rule");
     }
+    if (preview->only.size > 0 &&
+        (preview->draft == NULL || !bytes_equal(preview->only, preview->draft->name)) &&
+        owned_check_read(call, &retention_handler, preview->only) != OK) {
+        return ERROR_NOT_FOUND;
+    }
     if (last.size > 0 &&
         (!list_position_read(last, TAG_MAX_SIZE, &preview->after) || preview->after.number == 0 ||
          preview->after.number > RETENTION_RULES_MAX)) {
@@ -299,12 +312,14 @@ static enum error without_read(struct api_call *call)
 {
     struct previewing *previewing = call->state;
     struct bytes name = api_query(call, "without");
+    enum error error = OK;
 
     if (name.size > 0) {
         previewing->draft.rule.name = name;
         previewing->preview.draft = &previewing->draft.rule;
+        error = owned_check_read(call, &retention_handler, name);
     }
-    return preview_read(call);
+    return error != OK ? error : preview_read(call);
 }
 
 static enum error draft_read(struct api_call *call)
@@ -316,6 +331,7 @@ static enum error draft_read(struct api_call *call)
                                             "retention must be the rule's name, such as builds");
 
     previewing->preview.draft = &previewing->draft.rule;
+    error = error != OK ? error : owned_check_name(call, &retention_handler, name);
     return error != OK ? error : preview_read(call);
 }
 
@@ -353,7 +369,8 @@ static enum error batch_add(struct api_call *call, const json_t *item)
                     "each rule must be an object with its name in retention, such as builds");
     }
     error = rule_body_read(name, item, body, call->why);
-    if (error == OK && check_rule(call, &body->rule) == OK) {
+    if (error == OK && check_rule(call, &body->rule) == OK &&
+        owned_check_name(call, &retention_handler, name) == OK) {
         batching->drafts[batching->n] = &body->rule;
     }
     batching->n++;
@@ -380,7 +397,7 @@ static enum error batch_read(struct api_call *call)
 static void batch_run(struct exchange *exchange)
 {
     struct batching *batching = api_call_of(exchange)->state;
-    json_t *list = preview_batch_run(exchange_worker(exchange)->catalog, batching->drafts,
+    json_t *list = preview_batch_run(exchange_worker(exchange)->catalog, exchange, batching->drafts,
                                      batching->n, batching->now_ms);
 
     response_write_json(exchange, json_pack("{s:o}", "previews", list), &batching->answer);
@@ -528,21 +545,22 @@ const struct setting_handler retention_handler = {
     retention_rule_delete,       .owned = OWNED_RETENTION, .find = retention_rule_find};
 
 const struct route routes_retention[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/retention", ACCESS_ADMIN, .view = rule_list),
-    API_ROUTE(HTTP_GET_, "/api/v1/retention/{retention}", ACCESS_ADMIN, .view = rule_show),
-    API_ROUTE(HTTP_PUT_, "/api/v1/retention/{retention}", ACCESS_ADMIN, .body = API_BODY_JSON,
+    API_ROUTE(HTTP_GET_, "/api/v1/retention", ACCESS_REVIEW, .view = rule_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/retention/{retention}", ACCESS_REVIEW,
+              .owned = &retention_handler, .view = rule_show),
+    API_ROUTE(HTTP_PUT_, "/api/v1/retention/{retention}", ACCESS_OWNER, .body = API_BODY_JSON,
               .setting = &retention_handler, .change = retention_rule_put, .view = rule_show,
               .then = count_removals, .reads_first = true, .state_size = sizeof(struct previewing),
               .state_release = previewing_release),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/retention/{retention}", ACCESS_ADMIN,
-              .change = retention_rule_delete),
-    API_ROUTE(HTTP_GET_, "/api/v1/retention-preview", ACCESS_ADMIN, .view = without_read,
+    API_ROUTE(HTTP_DELETE_, "/api/v1/retention/{retention}", ACCESS_OWNER,
+              .owned = &retention_handler, .change = retention_rule_delete),
+    API_ROUTE(HTTP_GET_, "/api/v1/retention-preview", ACCESS_REVIEW, .view = without_read,
               .then = list_removals, .state_size = sizeof(struct previewing),
               .state_release = previewing_release),
-    API_ROUTE(HTTP_POST_, "/api/v1/retention-preview", ACCESS_ADMIN, .body = API_BODY_JSON,
+    API_ROUTE(HTTP_POST_, "/api/v1/retention-preview", ACCESS_REVIEW, .body = API_BODY_JSON,
               .view = draft_read, .then = list_removals, .state_size = sizeof(struct previewing),
               .state_release = previewing_release),
-    API_ROUTE(HTTP_POST_, "/api/v1/retention-preview/batch", ACCESS_ADMIN, .body = API_BODY_JSON,
+    API_ROUTE(HTTP_POST_, "/api/v1/retention-preview/batch", ACCESS_REVIEW, .body = API_BODY_JSON,
               .view = batch_read, .then = batch_start, .state_size = sizeof(struct batching),
               .state_release = batching_release),
     ROUTE(HTTP_GET_, "/api/v1/retention-runs", ACCESS_ADMIN, get_runs),

@@ -2,6 +2,8 @@
 
 #include "base/error.h"
 #include "base/json.h"
+#include "node/access/owner_rights.h"
+#include "node/api/owned.h"
 #include "promotion/changes/exception_commands.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipelines/pipeline_parse.h"
@@ -54,6 +56,19 @@ json_t *exception_gated_patterns(struct catalog_txn *txn, const json_t *files)
         buffer_release(&text);
     }
     return patterns;
+}
+
+void exception_gated_keep_own(const struct api_call *call, json_t *gated)
+{
+    struct owner_reader reader;
+
+    owned_open_reader(call, &reader);
+    for (size_t i = json_array_size(gated); i-- > 0;) {
+        if (!owner_reader_sees_owner(&reader, json_bytes(json_array_get(gated, i)))) {
+            json_array_remove(gated, i);
+        }
+    }
+    owner_reader_close(&reader);
 }
 
 void exception_note_reach(const json_t *gated, struct bytes glob, json_t *notes)

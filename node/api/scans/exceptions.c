@@ -4,8 +4,10 @@
 #include "base/text/document.h"
 #include "base/text/instant.h"
 #include "base/text/letters.h"
+#include "node/access/owner_rights.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/owned.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/readable.h"
 #include "node/api/scans/exception_reach.h"
@@ -50,7 +52,7 @@ static json_t *exception_json(const struct api_call *call, const struct exceptio
         object, json_pack("{s:o, s:o, s:s}", "author", json_of_text(exception->author), "changed",
                           stamp_json(call->txn, exception->time_ms), "state",
                           states[exception_state_at(exception, agreed_time_ms(call->worker))]));
-    return object;
+    return owned_show(call->txn, OWNED_EXCEPTION, exception->name, object);
 }
 
 static json_t *exceptions_export(struct catalog_txn *txn)
@@ -143,13 +145,17 @@ static enum error exception_list(struct api_call *call)
     struct exception_record exception;
     json_t *list = json_array();
     struct settings_viewer viewer;
+    struct owner_reader reader;
 
     settings_viewer_init(&viewer, call->exchange, call->txn);
+    owned_open_reader(call, &reader);
     EXCEPTION_FOR_EACH (exception, call->txn) {
-        if (setting_is_visible(&viewer, ACTION_PULL, exception.repositories)) {
+        if (owner_reader_sees(&reader, OWNED_EXCEPTION, exception.name) ||
+            setting_is_visible(&viewer, ACTION_PULL, exception.repositories)) {
             json_array_append_new(list, exception_json(call, &exception));
         }
     }
+    owner_reader_close(&reader);
     call->answer = json_pack("{s:o, s:o, s:b}", "exceptions", list, "pending", list_pending(call),
                              "is_complete", !viewer.is_cut);
     return OK;
@@ -158,11 +164,9 @@ static enum error exception_list(struct api_call *call)
 static enum error exception_show(struct api_call *call)
 {
     struct exception_record exception;
-    struct settings_viewer viewer;
 
-    settings_viewer_init(&viewer, call->exchange, call->txn);
     if (catalog_exception(call->txn, call->name, &exception) != OK ||
-        !setting_is_visible(&viewer, ACTION_PULL, exception.repositories)) {
+        !owned_is_readable(call->exchange, call->txn, OWNED_EXCEPTION, call->name)) {
         return api_not_found(call, "exception", "exception");
     }
     call->answer = exception_json(call, &exception);
@@ -297,6 +301,7 @@ static enum error put_and_warn(struct api_call *call)
         return error;
     }
     gated = exception_gated_patterns(call->txn, NULL);
+    exception_gated_keep_own(call, gated);
     notes = json_array();
     exception_note_reach(gated, json_member_bytes(call->body, "repositories"), notes);
     exception_note_id(call->body, call->name, notes);
@@ -320,10 +325,10 @@ const struct route routes_exceptions[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/exceptions", ACCESS_LOGIN, .view = exception_list,
               .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/exceptions/{exception}", ACCESS_LOGIN, .view = exception_show),
-    API_ROUTE(HTTP_PUT_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN, .body = API_BODY_JSON,
+    API_ROUTE(HTTP_PUT_, "/api/v1/exceptions/{exception}", ACCESS_OWNER, .body = API_BODY_JSON,
               .setting = &exception_handler, .reads_first = true, .change = put_and_warn,
               .view = exception_show),
-    API_ROUTE(HTTP_DELETE_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN,
-              .change = exception_delete),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/exceptions/{exception}", ACCESS_OWNER,
+              .owned = &exception_handler, .change = exception_delete),
     {},
 };

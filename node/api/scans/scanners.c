@@ -49,9 +49,9 @@ static enum error scanner_show(struct api_call *call)
     struct scanner_record record;
 
     if (!bytes_equal(call->actor, call->name) &&
-        !exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)) {
+        !exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE)) {
         return fail(call->why, ERROR_DENIED,
-                    "only administrators and its own account may see a scanner");
+                    "only administrators, auditors and its own account may see a scanner");
     }
     if (catalog_scanner(call->txn, call->name, &record) != OK) {
         return api_not_found(call, "scanner", "scanner");
@@ -181,7 +181,7 @@ const struct setting_handler scanner_handler = {&form_kinds[KIND_SCANNER], scann
                                                 .has_more = scanner_set_has_more};
 
 const struct route routes_scanners[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/scanners", ACCESS_ADMIN, .view = scanner_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/scanners", ACCESS_AUDIT, .view = scanner_list),
     API_ROUTE(HTTP_GET_, "/api/v1/scanners/{account}", ACCESS_LOGIN, .view = scanner_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/scanners/{account}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .setting = &scanner_handler, .change = scanner_put, .waits_for_all = true),

@@ -212,8 +212,8 @@ const struct setting_handler virtual_handler = {&form_kinds[KIND_VIRTUAL], virtu
                                                 .has_more = virtual_delete_has_more};
 
 const struct route routes_virtuals[] = {
-    API_ROUTE(HTTP_GET_, "/api/v1/virtuals", ACCESS_ADMIN, .view = virtual_list),
-    API_ROUTE(HTTP_GET_, "/api/v1/virtuals/{virtual}", ACCESS_ADMIN, .view = virtual_show),
+    API_ROUTE(HTTP_GET_, "/api/v1/virtuals", ACCESS_AUDIT, .view = virtual_list),
+    API_ROUTE(HTTP_GET_, "/api/v1/virtuals/{virtual}", ACCESS_AUDIT, .view = virtual_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/virtuals/{virtual}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .setting = &virtual_handler, .change = virtual_put, .waits_for_all = true,
               .view = virtual_show),

@@ -187,6 +187,7 @@ static bool right_fits(enum access access, const char *right)
         {ACCESS_PULL, "pull"},       {ACCESS_PUSH, "push"},     {ACCESS_DELETE, "delete"},
         {ACCESS_APPROVE, "approve"}, {ACCESS_ADMIN, "admin"},   {ACCESS_AUDIT, "audit"},
         {ACCESS_STATUS, "none"},     {ACCESS_STATUS, "login"},  {ACCESS_LOGIN, "lease"},
+        {ACCESS_OWNER, "owner"},     {ACCESS_REVIEW, "review"},
     };
     size_t i;
 

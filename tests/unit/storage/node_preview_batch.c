@@ -70,7 +70,7 @@ static void test_batch__agrees_with_single_previews(void **)
             .keeps_all = cases[i].newest == 0};
         drafts[i + 1] = &rules[i];
     }
-    results = preview_batch_run(fixture.catalog, drafts, CASES_N + 1, NOW_MS);
+    results = preview_batch_run(fixture.catalog, NULL, drafts, CASES_N + 1, NOW_MS);
     assert_true(json_is_null(json_array_get(results, 0)));
     for (size_t i = 0; i < CASES_N; i++) {
         struct preview alone = {
