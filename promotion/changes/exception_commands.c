@@ -10,10 +10,13 @@
 #include "store/catalog/audit/changes/exception_records.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/leads.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/scans/exceptions.h"
+#include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -256,6 +259,41 @@ static bool concerns_pipeline(const void *data, const struct pipeline *pipeline)
     return exception_reaches(exception->repositories, pipeline);
 }
 
+/* The voters of a pipeline decide about its stages, but not about repositories that a later
+ * pipeline may take. */
+static bool check_stage(const struct command_context *context,
+                        const struct exception_record *exception, struct outcome *outcome)
+{
+    struct stage_rule rule;
+
+    if (!context->is_delegated) {
+        return true;
+    }
+    STAGE_RULE_FOR_EACH_NEAR (rule, context->txn, exception->repositories) {
+        if (rule.stage.size > 0 && repository_glob_covers(rule.pattern, exception->repositories)) {
+            return true;
+        }
+    }
+    return lead_refuse(outcome, OWNED_EXCEPTION, exception->name,
+                       BYTES_FMT " is not within one stage of a pipeline: specify the stage's own "
+                                 "pattern, or a narrower one",
+                       BYTES_ARG(exception->repositories));
+}
+
+/* before: NULL if the exception is new. */
+static bool check_owner(const struct command_context *context, struct pending_change *pending,
+                        const struct exception_record *before, struct outcome *outcome)
+{
+    const struct exception_record *after = pending->data;
+    const struct setting_change change = {
+        OWNED_EXCEPTION, after->name,
+        before != NULL ? &(struct setting_reach){.pattern = before->repositories} : NULL,
+        &(struct setting_reach){.pattern = after->repositories}};
+
+    name_subject(after->name, pending->subject);
+    return pending_change_check(context, pending, &change, outcome);
+}
+
 void exception_put_apply(const struct command_context *context, struct bytes body,
                          const struct digest *approved, struct outcome *outcome)
 {
@@ -278,7 +316,8 @@ void exception_put_apply(const struct command_context *context, struct bytes bod
         return;
     }
     exists = catalog_exception(context->txn, after.name, &before) == OK;
-    if (!may_store(context, &after, exists, approved != NULL, outcome)) {
+    if (!check_owner(context, &pending, exists ? &before : NULL, outcome) ||
+        !may_store(context, &after, exists, approved != NULL, outcome)) {
         return;
     }
     after.time_ms = context->stamp_ms;
@@ -288,15 +327,17 @@ void exception_put_apply(const struct command_context *context, struct bytes bod
     } else if (is_expired) {
         after.notices = EXCEPTION_EXPIRED;
     }
-    name_subject(after.name, pending.subject);
     if (approved == NULL &&
         (is_expired || (exists && needs_no_vote(context->txn, &after, &before)))) {
         /* Whoever repeats the stored settings does not become the author. */
         if (!exists || !have_same_settings(&before, &after)) {
             after.author = context->actor;
             exception_save(context->txn, &after);
-            pending_change_withdraw(context->txn, pending.subject);
+            pending_change_withdraw(context, pending.subject, outcome);
         }
+        return;
+    }
+    if (!check_stage(context, &after, outcome)) {
         return;
     }
     pending_change_hash_body(&pending);
@@ -340,7 +381,7 @@ void apply_exception_delete(const struct command_context *context, struct unpack
     CHECK(table_delete(context->txn, TABLE_EXCEPTIONS, name) == OK);
     /* Otherwise the approval of an earlier extension would bring the exception back. */
     name_subject(name, subject);
-    pending_change_withdraw(context->txn, subject);
+    pending_change_withdraw(context, subject, outcome);
 }
 
 /* --- exception.notice: [] --------------------------------------------------------------------- */

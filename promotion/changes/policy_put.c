@@ -7,6 +7,7 @@
 #include "promotion/automatic/automatic.h"
 #include "promotion/changes/exception_commands.h"
 #include "promotion/changes/import.h"
+#include "promotion/changes/lead_pipeline.h"
 #include "promotion/changes/policy_delete.h"
 #include "promotion/changes/retention_vote.h"
 #include "promotion/changes/scanner_vote.h"
@@ -15,6 +16,7 @@
 #include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/pipelines/pipeline_people.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/listed_accounts.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
@@ -25,6 +27,8 @@
 #include "store/catalog/access/robots.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/owners.h"
+#include "store/catalog/config/owners_check.h"
 #include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
@@ -115,6 +119,25 @@ static void agree(const struct putting *putting, const struct pipeline *in_force
     answer(putting, putting->before.number, given, wanted);
 }
 
+/* owners_check() does this for a document that comes into force. Voters must not wait for one that
+ * cannot. */
+static bool check_listed(const struct putting *putting)
+{
+    json_t *subjects = listed_subjects(putting->pipeline->document), *unused;
+    struct outcome *outcome = putting->outcome;
+    const char *subject;
+
+    json_object_foreach(subjects, subject, unused)
+    {
+        if (outcome->error == OK) {
+            outcome->error = owners_check_listing(putting->context, putting->name,
+                                                  bytes_of_string(subject), &outcome->why);
+        }
+    }
+    json_decref(subjects);
+    return outcome->error == OK;
+}
+
 /* Everyone who may put a document may propose it. Whether an agreement counts is decided later,
  * when they are counted. */
 static void propose(const struct putting *putting, const struct pipeline *in_force)
@@ -123,21 +146,28 @@ static void propose(const struct putting *putting, const struct pipeline *in_for
     const char *kind = "policy.change-approved";
     struct policy_change change;
     struct buffer document;
+    struct bytes owner = catalog_owner(context->txn, OWNED_PIPELINE, putting->name);
+    bool waits = policy_change_find(context->txn, putting->name, context->now_ms, &change) == OK;
 
-    buffer_init(&document, (size_t)PIPELINE_SIZE_MAX * 6);
-    pipeline_write(putting->pipeline, &document);
-    CHECK(buffer_status(&document) == OK);
-    if (policy_change_find(context->txn, putting->name, context->now_ms, &change) != OK ||
-        !digest_equal(&change.revision, &putting->pipeline->revision) ||
-        policy_change_has_lapsed(context->txn, &change)) {
+    if (!waits || !digest_equal(&change.revision, &putting->pipeline->revision) ||
+        policy_change_has_lapsed(context->txn, &change) ||
+        policy_change_check_owner(&change, owner, NULL) != OK) {
+        if (waits && !policy_change_may_end(context, &change, putting->outcome)) {
+            return;
+        }
         kind = "policy.change-proposed";
         change = (struct policy_change){.revision = putting->pipeline->revision,
                                         .base = putting->before.revision,
                                         .author = context->actor,
                                         .rights = context->rights,
+                                        .owner = owner,
+                                        .is_delegated = context->is_delegated,
                                         .time_ms = context->stamp_ms,
                                         .until_ms = context->stamp_ms + in_force->changes_ms};
     }
+    buffer_init(&document, (size_t)PIPELINE_SIZE_MAX * 6);
+    pipeline_write(putting->pipeline, &document);
+    CHECK(buffer_status(&document) == OK);
     change.document = buffer_view(&document);
     agree(putting, in_force, &change, kind);
     buffer_release(&document);
@@ -162,7 +192,7 @@ static void put(const struct putting *putting)
         (void)outcome_fail(putting->outcome, error, "%s", why.text);
     } else if (in_force->changes.min == 0) {
         put_in_force(putting, NULL);
-    } else {
+    } else if (check_listed(putting)) {
         propose(putting, in_force);
     }
     pipeline_release(in_force);
@@ -184,6 +214,10 @@ static void put_document(struct putting *putting, struct bytes document)
     enum error error = pipeline_parse_at(catalog_level(putting->context->txn), document,
                                          putting->name, &pipeline, &why);
 
+    if (error == OK && !lead_pipeline_check(putting->context, pipeline, putting->outcome)) {
+        pipeline_release(pipeline);
+        return;
+    }
     if (error == OK) {
         error = check_document(putting->context, pipeline, &why);
     }
@@ -318,6 +352,10 @@ static void decide(struct putting *putting, struct policy_change *change, bool i
     struct reason why = {""};
     enum error error = check_say(putting, change, is_approval, &in_force, &why);
 
+    if (error == OK && is_approval) {
+        error = policy_change_check_owner(
+            change, catalog_owner(putting->context->txn, OWNED_PIPELINE, putting->name), &why);
+    }
     if (error == OK) {
         error = pipeline_parse(change->document, putting->name, &pipeline, &why);
     }

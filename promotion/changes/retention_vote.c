@@ -10,11 +10,14 @@
 #include "promotion/record/apply.h"
 #include "store/catalog/audit/changes/changes.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/leads.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/history_lifetimes.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/retention/retention_rules.h"
+#include "store/catalog/stage_rules.h"
 
 #include <stdio.h>
 
@@ -82,6 +85,7 @@ static bool rule_reaches(const struct retention_rule *rule, const struct stage *
 struct changing {
     struct catalog_txn *txn;
     struct retention_change change;
+    const struct vote *vote;
 };
 
 static bool concerns(const void *data, const struct stage *stage)
@@ -95,7 +99,11 @@ static bool concerns(const void *data, const struct stage *stage)
         return history_lifetimes_shorten(changing->txn, &change->history);
     }
     if (change->is_rule) {
-        return (!change->is_deletion && rule_reaches(&change->rule, stage, false)) ||
+        /* A rule that keeps everything overrules the others, which may be the cluster's. */
+        bool overrules = changing->vote->change.is_delegated &&
+                         retention_rule_keeps_everywhere(&change->rule);
+
+        return (!change->is_deletion && rule_reaches(&change->rule, stage, overrules)) ||
                (catalog_retention_rule(changing->txn, change->name, &before) == OK &&
                 rule_reaches(&before, stage,
                              catalog_level(changing->txn) >= LEVEL_12 &&
@@ -116,22 +124,71 @@ static void name_pending_change(struct pending_change *pending,
              : change->is_history ? "history"
                                   : "untagged",
              change->name.size > 0 ? " " : "", BYTES_ARG(change->name));
-    pending_change_hash_body(pending);
+}
+
+static bool has_stage(struct catalog_txn *txn, const struct retention_rule *rule, struct bytes name)
+{
+    struct stage_rule stage;
+    struct bytes glob;
+
+    NAME_FOR_EACH (glob, rule->repositories) {
+        STAGE_RULE_FOR_EACH_NEAR (stage, txn, glob) {
+            if (bytes_equal(stage.stage, name) && repository_globs_overlap(stage.pattern, glob)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A rule for a stage that does not exist yet would later apply to it without a vote. */
+static bool check_stages(struct catalog_txn *txn, const struct retention_rule *rule,
+                         struct outcome *outcome)
+{
+    struct bytes name;
+
+    NAME_FOR_EACH (name, rule->stages) {
+        if (!has_stage(txn, rule, name)) {
+            return lead_refuse(outcome, OWNED_RETENTION, rule->name,
+                               "none of its repositories is in a stage " BYTES_FMT,
+                               BYTES_ARG(name));
+        }
+    }
+    return true;
+}
+
+static bool check_owner(const struct command_context *context, struct pending_change *pending,
+                        const struct retention_change *change, struct outcome *outcome)
+{
+    struct retention_rule before;
+    bool exists = catalog_retention_rule(context->txn, change->name, &before) == OK;
+    const struct setting_change setting = {
+        OWNED_RETENTION, change->name,
+        exists ? &(struct setting_reach){.patterns = before.repositories} : NULL,
+        change->is_deletion ? NULL
+                            : &(struct setting_reach){.patterns = change->rule.repositories}};
+
+    return pending_change_check(context, pending, &setting, outcome) &&
+           (!context->is_delegated || check_stages(context->txn, &change->rule, outcome));
 }
 
 void retention_apply(const struct command_context *context, enum command_kind kind,
                      struct bytes body, const struct digest *approved, struct outcome *outcome)
 {
-    struct changing changing = {.txn = context->txn};
+    struct vote vote;
+    struct changing changing = {.txn = context->txn, .vote = &vote};
     struct pending_change pending = {
         .kind = kind, .body = body, .approved = approved, .concerns = concerns, .data = &changing};
     struct command_context acting = *context;
-    struct vote vote;
 
     if (!retention_change_read(kind, body, &changing.change, outcome)) {
         return;
     }
     name_pending_change(&pending, &changing.change);
+    if (changing.change.is_rule && !check_owner(context, &pending, &changing.change, outcome)) {
+        return;
+    }
+    pending_change_hash_body(&pending);
     if (vote_passes(context, &pending, &vote, outcome)) {
         acting.actor = vote.change.author;
         apply_by_store(&acting, kind, body, outcome);

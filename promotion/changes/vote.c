@@ -12,8 +12,10 @@
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/replay.h"
+#include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -37,6 +39,28 @@ static void drop(struct catalog_txn *txn, struct bytes subject)
     struct table_key key = key_of(subject);
 
     (void)table_delete(txn, TABLE_PIPELINES, table_key_view(&key)); /* There may be none. */
+}
+
+/* The change that waits at the command's time. Borrowed from the transaction. */
+static bool find(const struct command_context *context, const char *subject,
+                 struct policy_change *out)
+{
+    struct table_key key = key_of(bytes_of_string(subject));
+    struct bytes value;
+
+    if (table_get(context->txn, TABLE_PIPELINES, table_key_view(&key), &value) != OK) {
+        return false;
+    }
+    policy_change_read(value, out);
+    return context->now_ms < policy_change_end(context->txn, out);
+}
+
+static bool may_end(const struct command_context *context, const char *subject,
+                    struct outcome *outcome)
+{
+    struct policy_change waiting;
+
+    return !find(context, subject, &waiting) || policy_change_may_end(context, &waiting, outcome);
 }
 
 /* Take the next of several packed texts; false at their end. */
@@ -145,16 +169,20 @@ void pending_changes_drop(struct catalog_txn *txn, struct bytes pipeline)
     (void)drop_ended(txn, pipeline, UINT64_MAX);
 }
 
-void pending_change_withdraw(struct catalog_txn *txn, const char *subject)
+void pending_change_withdraw(const struct command_context *context, const char *subject,
+                             struct outcome *outcome)
 {
-    drop(txn, bytes_of_string(subject));
+    if (may_end(context, subject, outcome)) {
+        drop(context->txn, bytes_of_string(subject));
+    }
 }
 
 static json_t *details_of(const struct policy_change *change)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", "revision", json_of_digest(&change->revision),
+    return json_pack("{s:o, s:o, s:o, s:o, s:o*}", "revision", json_of_digest(&change->revision),
                      "subject", json_of_text(change->subject), "author",
-                     json_of_text(change->author), "agreed", policy_change_people(change));
+                     json_of_text(change->author), "agreed", policy_change_people(change), "owner",
+                     change->owner.size > 0 ? json_of_text(change->owner) : NULL);
 }
 
 void pending_change_reject(const struct command_context *context, struct bytes pipeline,
@@ -176,6 +204,7 @@ struct tally {
     /* The result for the first pipeline whose people have not agreed yet. */
     struct policy_result result;
     struct outcome *outcome;
+    bool is_delegated; /* The author or the actor acts as a team's lead. */
 };
 
 static bool is_concerned(const struct pending_change *pending, const struct pipeline *pipeline)
@@ -221,6 +250,36 @@ static bool may_need_approval(const struct policy_record *policy)
     return memmem(policy->document.data, policy->document.size, member, sizeof member - 1) != NULL;
 }
 
+/* What a lead changes lies within the owner, so the pipelines of most other teams need no look. */
+static bool may_concern_lead(const struct tally *tally, const struct policy_record *policy)
+{
+    struct stage_rule rule;
+
+    STAGE_RULE_FOR_EACH_OF (rule, tally->txn, policy->name) {
+        if (repository_globs_overlap(rule.pattern, tally->change->owner)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Without a vote in the team's own pipeline, a lead would change its stages alone. */
+static enum error check_lead(const struct tally *tally, const struct pipeline *pipeline,
+                             struct reason *why)
+{
+    struct bytes owner = catalog_owner(tally->txn, OWNED_PIPELINE, bytes_of_string(pipeline->name));
+    bool is_own = bytes_equal(owner, tally->change->owner);
+
+    if (!tally->is_delegated || (is_own && pipeline->changes.min > 0)) {
+        return OK;
+    }
+    return fail(why, ERROR_DENIED,
+                "only an administrator of the cluster can make this change to %s, because it "
+                "affects pipeline %s, which %s",
+                tally->pending->subject, pipeline->name,
+                is_own ? "has no vote on \"changes\"" : "does not have the same owner");
+}
+
 /* Count the votes in every pipeline that the change concerns. */
 static enum error count_all(struct tally *tally, struct reason *why)
 {
@@ -230,17 +289,23 @@ static enum error count_all(struct tally *tally, struct reason *why)
         struct pipeline *pipeline;
         enum error error;
 
-        if (!may_need_approval(&policy)) {
+        if (tally->is_delegated ? !may_concern_lead(tally, &policy) : !may_need_approval(&policy)) {
             continue;
         }
         error = policy_parse(&policy, &pipeline, why);
         if (error != OK) {
             return error;
         }
-        if (pipeline->changes.min > 0 && is_concerned(tally->pending, pipeline)) {
-            count_in(tally, pipeline, policy.number);
+        if (is_concerned(tally->pending, pipeline)) {
+            error = check_lead(tally, pipeline, why);
+            if (pipeline->changes.min > 0) {
+                count_in(tally, pipeline, policy.number);
+            }
         }
         pipeline_release(pipeline);
+        if (error != OK) {
+            return error;
+        }
     }
     return OK;
 }
@@ -305,6 +370,33 @@ static void audit_all(const struct command_context *context, const struct tally 
     }
 }
 
+bool pending_change_check(const struct command_context *context, struct pending_change *pending,
+                          const struct setting_change *change, struct outcome *outcome)
+{
+    struct policy_change waiting;
+    struct bytes owner;
+
+    pending->owned = change->kind;
+    pending->name = change->name;
+    if (pending->approved == NULL || !find(context, pending->subject, &waiting)) {
+        return setting_change_check(context, change, &pending->owner, outcome);
+    }
+    snprintf(pending->owner.text, sizeof pending->owner.text, BYTES_FMT, BYTES_ARG(waiting.owner));
+    owner = change->before != NULL ? catalog_owner(context->txn, change->kind, change->name)
+                                   : waiting.owner;
+    outcome->error = policy_change_check_owner(&waiting, owner, &outcome->why);
+    return outcome->error == OK;
+}
+
+/* A new setting gets its owner only now, so that a rejected one leaves none behind. */
+static void store_owner(const struct command_context *context, const struct pending_change *pending)
+{
+    if (pending->approved != NULL && !owned_exists(context->txn, pending->owned, pending->name)) {
+        owner_store(context, &(struct ownership){pending->owned, pending->name,
+                                                 bytes_of_string(pending->owner.text)});
+    }
+}
+
 void pending_change_hash_body(struct pending_change *pending)
 {
     struct hasher hasher;
@@ -312,6 +404,7 @@ void pending_change_hash_body(struct pending_change *pending)
     hasher_init(&hasher, DIGEST_SHA256);
     hasher_update(&hasher, bytes_of(pending->subject, strlen(pending->subject) + 1));
     hasher_update(&hasher, pending->body);
+    hasher_update(&hasher, bytes_of_string(pending->owner.text));
     hasher_peek(&hasher, &pending->revision);
 }
 
@@ -321,11 +414,14 @@ bool vote_passes(const struct command_context *context, const struct pending_cha
     struct tally tally = {
         .txn = context->txn, .pending = pending, .change = &out->change, .outcome = outcome};
     const char *kind;
+    bool is_resumed;
 
     *out = (struct vote){.change = {.revision = pending->revision,
                                     .subject = bytes_of_string(pending->subject),
                                     .author = context->actor,
                                     .rights = context->rights,
+                                    .owner = bytes_of_string(pending->owner.text),
+                                    .is_delegated = context->is_delegated,
                                     .time_ms = context->stamp_ms,
                                     .until_ms = UINT64_MAX}};
     if (replays_below(context->txn, LEVEL_7)) {
@@ -338,16 +434,21 @@ bool vote_passes(const struct command_context *context, const struct pending_cha
             pending->subject);
         return false;
     }
-    kind = resume(context, pending, out) ? "policy.change-approved" : "policy.change-proposed";
-    if (!policy_change_agree(context, &out->change, outcome)) {
+    is_resumed = resume(context, pending, out);
+    kind = is_resumed ? "policy.change-approved" : "policy.change-proposed";
+    if ((!is_resumed && !may_end(context, pending->subject, outcome)) ||
+        !policy_change_agree(context, &out->change, outcome)) {
         return false;
     }
+    tally.is_delegated = context->is_delegated || out->change.is_delegated;
     buffer_init(&tally.pipelines, PACKED_MAX);
     outcome->error = count_all(&tally, &outcome->why);
     if (outcome->error == OK) {
         drop(context->txn, out->change.subject);
         if (tally.result.wanted > 0) {
             save(context, &tally);
+        } else {
+            store_owner(context, pending);
         }
         audit_all(context, &tally, tally.result.wanted > 0 ? kind : "policy.change-made");
     }

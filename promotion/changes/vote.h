@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/leads.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -20,7 +21,10 @@
  *                    `--> waits --> pipeline.decide --> the same command, by the approver
  *
  * So a pending change is checked again with each agreement, and takes effect in the entry of the
- * last. */
+ * last.
+ *
+ * A team's lead (store/catalog/config/leads.h) can only propose what concerns pipelines that have
+ * the setting's owner, and have "changes". */
 
 struct pipeline;
 struct stage;
@@ -42,9 +46,18 @@ struct pending_change {
     bool (*concerns_pipeline)(const void *data, const struct pipeline *pipeline);
     const void *data;
     struct bytes pipeline; /* In place of these: it concerns this pipeline alone. */
+    /* Set by pending_change_check(), for the kinds of settings that can have an owner. */
+    enum owned_kind owned;
+    struct bytes name;
+    struct owner owner;
 };
 
-/* Set the revision from subject and body, if these tell the whole effect. */
+/* In apply, first of all, with subject and approved set: find the owner that the setting is to
+ * have, and check that a lead may change it. False: the outcome has failed. */
+bool pending_change_check(const struct command_context *context, struct pending_change *pending,
+                          const struct setting_change *change, struct outcome *outcome);
+
+/* Set the revision from subject, body and owner, if these tell the whole effect. */
 void pending_change_hash_body(struct pending_change *pending);
 
 struct vote {
@@ -88,7 +101,8 @@ void pending_change_reject(const struct command_context *context, struct bytes p
                            const struct waiting_change *pending);
 void pending_changes_drop(struct catalog_txn *txn, struct bytes pipeline);
 /* In apply: end the pending change of this subject, if there is one, because a change that needs no
- * vote has replaced it. */
-void pending_change_withdraw(struct catalog_txn *txn, const char *subject);
+ * vote has replaced it. It fails the outcome as policy_change_may_end() does. */
+void pending_change_withdraw(const struct command_context *context, const char *subject,
+                             struct outcome *outcome);
 
 #endif

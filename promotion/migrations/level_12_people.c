@@ -83,7 +83,7 @@ static void record_vote(const struct pipeline *pipeline, struct account_search *
 
 static void record_pipeline(const struct pipeline *pipeline, struct account_search *accounts)
 {
-    json_t *names = listed_accounts(pipeline->document);
+    json_t *names = listed_subjects(pipeline->document);
 
     places_replace(accounts->txn, bytes_of_string(pipeline->name), NULL, names);
     json_decref(names);

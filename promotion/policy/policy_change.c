@@ -10,10 +10,12 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "store/catalog/access/auth_context.h"
+#include "store/catalog/access/pattern_rights.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -21,8 +23,8 @@
 #include <stdio.h>
 
 /* TABLE_PIPELINES: "c" name -> [revision, base, document, author, time, until, [person, ...]], and
- * from ACCOUNT_LEVEL on the times of their agreement; then the author's rights, if there are any.
- */
+ * from ACCOUNT_LEVEL on the times of their agreement; then the author's rights, if there are any;
+ * then the owner and is_delegated, if there is an owner. */
 
 constexpr int CHANGE_FIELDS = 7;
 constexpr int RESULT_FIELDS = 4; /* Without the pipeline. */
@@ -61,6 +63,8 @@ void policy_change_read(struct bytes value, struct policy_change *out)
         }
     }
     out->rights = n > CHANGE_FIELDS + 1 ? unpack_bin(&in, AUTH_CONTEXT_RIGHTS_MAX) : BYTES_NONE;
+    out->owner = n > CHANGE_FIELDS + 2 ? unpack_string(&in, NAME_MAX_SIZE) : BYTES_NONE;
+    out->is_delegated = n > CHANGE_FIELDS + 2 && unpack_bool(&in);
     CHECK(unpack_end(&in) == OK);
 }
 
@@ -71,7 +75,35 @@ uint64_t policy_change_end(struct catalog_txn *txn, const struct policy_change *
 
 bool policy_change_has_lapsed(struct catalog_txn *txn, const struct policy_change *change)
 {
+    if (change->is_delegated &&
+        (!catalog_account_persists(txn, change->author, change->time_ms) ||
+         (pattern_rights_of_subject(txn, change->author, change->owner) & ACTION_ADMIN) == 0)) {
+        return true;
+    }
     return !auth_context_rights_last(txn, change->author, change->time_ms, change->rights);
+}
+
+bool policy_change_may_end(const struct command_context *context,
+                           const struct policy_change *change, struct outcome *outcome)
+{
+    if (!context->is_delegated || bytes_equal(change->author, context->actor) ||
+        policy_change_has_lapsed(context->txn, change)) {
+        return true;
+    }
+    (void)outcome_fail(outcome, ERROR_CONFLICT,
+                       "somebody else has proposed another change of this setting: wait until it "
+                       "is approved or rejected (caisson pipeline show --pending)");
+    return false;
+}
+
+enum error policy_change_check_owner(const struct policy_change *change, struct bytes owner,
+                                     struct reason *why)
+{
+    return !change->is_delegated || bytes_equal(change->owner, owner)
+               ? OK
+               : fail(why, ERROR_CONFLICT,
+                      "the setting has got another owner since a team's lead proposed this change: "
+                      "reject the change");
 }
 
 enum error policy_change_find(struct catalog_txn *txn, struct bytes name, uint64_t now_ms,
@@ -161,13 +193,15 @@ void policy_change_put(struct catalog_txn *txn, const struct table_key *key,
                        const struct policy_change *change)
 {
     bool has_times = !replays_below(txn, ACCOUNT_LEVEL);
-    bool has_rights = has_times && change->rights.size > 0;
+    bool has_owner = change->owner.size > 0;
+    bool has_rights = has_times && (change->rights.size > 0 || has_owner);
     struct buffer value;
     size_t i;
 
     buffer_init(&value, DOCUMENT_MAX + AUTH_CONTEXT_RIGHTS_MAX +
-                            (size_t)CHANGE_PEOPLE_MAX * (ACTOR_MAX + 16) + 1024);
-    pack_array(&value, CHANGE_FIELDS + (size_t)has_times + (size_t)has_rights);
+                            (size_t)CHANGE_PEOPLE_MAX * (ACTOR_MAX + 16) + NAME_MAX_SIZE + 1024);
+    pack_array(&value,
+               CHANGE_FIELDS + (size_t)has_times + (size_t)has_rights + (has_owner ? 2 : 0));
     pack_digest(&value, &change->revision);
     pack_digest(&value, &change->base);
     pack_string(&value, change->document);
@@ -186,6 +220,10 @@ void policy_change_put(struct catalog_txn *txn, const struct table_key *key,
     }
     if (has_rights) {
         pack_bin(&value, change->rights);
+    }
+    if (has_owner) {
+        pack_string(&value, change->owner);
+        pack_bool(&value, change->is_delegated);
     }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_PIPELINES, table_key_view(key), buffer_view(&value));

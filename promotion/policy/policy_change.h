@@ -33,6 +33,10 @@ struct policy_change {
     struct bytes subject; /* A pending change's subject, from its key; empty for a document. */
     struct bytes author;
     struct bytes rights; /* That the author relied on: those of the command's auth context. */
+    /* The owner that its setting has or is to have (store/catalog/config/owners.h), and whether the
+     * author proposed it as a lead of that team. */
+    struct bytes owner;
+    bool is_delegated;
     uint64_t time_ms, until_ms;
     struct bytes people[CHANGE_PEOPLE_MAX]; /* Those who agreed, including the author... */
     uint64_t agreed_ms[CHANGE_PEOPLE_MAX];  /* ...and when; 0: below ACCOUNT_LEVEL. */
@@ -48,6 +52,13 @@ uint64_t policy_change_end(struct catalog_txn *txn, const struct policy_change *
 /* Was the author removed or disabled since the proposal, or has lost a right that it took? Then
  * nobody can approve the change, and the same proposal starts a new one. */
 bool policy_change_has_lapsed(struct catalog_txn *txn, const struct policy_change *change);
+/* In apply: may the actor replace or withdraw this change? A lead may only if it is their own, or
+ * has lapsed. False: the outcome has failed. */
+bool policy_change_may_end(const struct command_context *context,
+                           const struct policy_change *change, struct outcome *outcome);
+/* In apply: ERROR_CONFLICT if a lead proposed the change, and its setting now has another owner. */
+enum error policy_change_check_owner(const struct policy_change *change, struct bytes owner,
+                                     struct reason *why);
 /* The number of the rule's people who agreed, each counted once, however many accounts they have.
  * From ACCOUNT_LEVEL on, removed accounts do not count. */
 unsigned policy_change_count(struct catalog_txn *txn, const struct policy_change *change,

@@ -79,6 +79,11 @@ static struct bytes if_set(const uint8_t *field, size_t size)
     return bytes_of(field, memcmp(field, zeros, size) != 0 ? size : 0);
 }
 
+struct bytes auth_context_key(const struct auth_context *auth)
+{
+    return if_set(auth->credential.key, KEY_HASH_SIZE);
+}
+
 void auth_context_pack(struct buffer *out, const struct auth_context *auth)
 {
     const struct credential *credential = &auth->credential;
@@ -151,7 +156,7 @@ enum error auth_context_unpack(struct bytes packed, struct auth_context *out)
 
 static bool key_counts(struct catalog_txn *txn, const struct auth_context *auth, uint64_t now_ms)
 {
-    struct bytes hash = if_set(auth->credential.key, KEY_HASH_SIZE);
+    struct bytes hash = auth_context_key(auth);
     struct login_key key;
 
     return hash.size == 0 || (catalog_login_key(txn, hash, &key) == OK &&

@@ -57,6 +57,9 @@ void user_mark(const struct user_record *user, uint8_t mark[USER_MARK_SIZE]);
  * (empty), unless rights says so already. rights has the limit AUTH_CONTEXT_RIGHTS_MAX. */
 void auth_context_add_right(struct buffer *rights, unsigned actions, struct bytes repository);
 
+/* The hash of the key that was presented, borrowed from auth. Empty: there was none. */
+struct bytes auth_context_key(const struct auth_context *auth);
+
 void auth_context_pack(struct buffer *out, const struct auth_context *auth);
 /* out borrows from packed. ERROR_INVALID. */
 enum error auth_context_unpack(struct bytes packed, struct auth_context *out);

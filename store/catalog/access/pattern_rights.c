@@ -47,11 +47,27 @@ static void visit_grants(void *data, struct bytes through, struct bytes grants)
     }
 }
 
-unsigned pattern_rights_of_subject(struct catalog_txn *txn, struct bytes subject,
-                                   struct bytes pattern)
+static struct rights find_rights(struct catalog_txn *txn, struct bytes subject,
+                                 struct bytes pattern)
 {
     struct search search = {.pattern = pattern};
 
     subject_walk(txn, subject, visit_grants, &search);
-    return search.rights.is_administrator ? ACTIONS_ALL : rights_settle(&search.rights);
+    return search.rights;
+}
+
+unsigned pattern_rights_of_subject(struct catalog_txn *txn, struct bytes subject,
+                                   struct bytes pattern)
+{
+    const struct rights rights = find_rights(txn, subject, pattern);
+
+    return rights.is_administrator ? ACTIONS_ALL : rights_settle(&rights);
+}
+
+unsigned pattern_refusals_of_subject(struct catalog_txn *txn, struct bytes subject,
+                                     struct bytes pattern)
+{
+    const struct rights rights = find_rights(txn, subject, pattern);
+
+    return rights_refused(&rights);
 }

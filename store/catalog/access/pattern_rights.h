@@ -12,6 +12,9 @@ struct catalog_txn;
 /* By the grants and deny rules of a subject and its groups (store/catalog/access/groups.h). */
 unsigned pattern_rights_of_subject(struct catalog_txn *txn, struct bytes subject,
                                    struct bytes pattern);
+/* The opposite: the actions that the subject's deny rules refuse in some of these repositories. */
+unsigned pattern_refusals_of_subject(struct catalog_txn *txn, struct bytes subject,
+                                     struct bytes pattern);
 /* By one packed list of grants, such as the limits of a key. */
 unsigned pattern_rights_of_grants(struct bytes grants, struct bytes pattern);
 

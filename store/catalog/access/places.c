@@ -1,4 +1,4 @@
-/* In TABLE_PIPELINES: "a" account pipeline -> enum place_state */
+/* In TABLE_PIPELINES: "a" subject pipeline -> enum place_state */
 
 #include "store/catalog/access/places.h"
 
@@ -47,6 +47,32 @@ bool place_is_vacant(struct catalog_txn *txn, struct bytes pipeline, struct byte
     return number_get(txn, TABLE_PIPELINES, table_key_view(&key)) == PLACE_VACANT;
 }
 
+struct table_cursor place_cursor(struct catalog_txn *txn, struct bytes subject)
+{
+    struct table_key prefix = subject.size > 0 ? key_of(subject, BYTES_LITERAL(""))
+                                               : key_of_names(BYTES_LITERAL("a"), subject);
+
+    return table_cursor_under(txn, TABLE_PIPELINES, table_key_view(&prefix));
+}
+
+bool place_next(struct table_cursor *cursor, struct place *out)
+{
+    if (!table_cursor_next(cursor)) {
+        return false;
+    }
+    out->pipeline = cursor->key;
+    (void)key_take_name(&out->pipeline);
+    out->subject = key_take_name(&out->pipeline);
+    return true;
+}
+
+bool subject_has_place(struct catalog_txn *txn, struct bytes subject)
+{
+    struct table_key first;
+
+    return table_first_key(place_cursor(txn, subject), &first);
+}
+
 /* Gives this state to the names that the other object lacks. */
 static void store_missing(struct catalog_txn *txn, struct bytes pipeline, json_t *names,
                           const json_t *other, enum place_state state)
@@ -71,10 +97,9 @@ void places_replace(struct catalog_txn *txn, struct bytes pipeline, json_t *befo
 /* Gives this state to all places of the name. Returns a new list of the pipelines that changed. */
 static json_t *store_all(struct catalog_txn *txn, struct bytes name, enum place_state state)
 {
-    struct table_key prefix = key_of(name, BYTES_LITERAL(""));
     json_t *pipelines = json_array();
 
-    ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_PIPELINES, table_key_view(&prefix))) {
+    ROW_FOR_EACH (row, place_cursor(txn, name)) {
         if (number_read(TABLE_PIPELINES, row.value) != state) {
             json_array_append_new(pipelines, json_of_text(table_cursor_rest(&row)));
         }

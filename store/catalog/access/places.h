@@ -2,6 +2,7 @@
 #define STORE_CATALOG_ACCESS_PLACES_H
 
 #include "base/bytes.h"
+#include "store/catalog/table.h"
 
 #include <jansson.h>
 
@@ -13,16 +14,30 @@
  *
  * The name may be listed before its first account is created. The place ends with the first
  * document that does not list the name, so a later document can give it anew. user.reinstate needs
- * no vote, because it is the way out if too few voters are left. */
+ * no vote, because it is the way out if too few voters are left.
+ *
+ * A group that a document lists has a place as "group:NAME". It is never vacant. */
 
-struct catalog_txn;
 struct command_id;
 
 /* Was an account of this name deleted while the pipeline listed it? */
 bool place_is_vacant(struct catalog_txn *txn, struct bytes pipeline, struct bytes name);
 
-/* In apply: the pipeline gets another document. The keys of both objects are the valid account
- * names that the former and the new document list. Either may be empty. */
+struct place {
+    struct bytes subject, pipeline;
+};
+
+/* The places of a subject of at most SUBJECT_MAX bytes, or (empty) of all, vacant or not. Borrowed
+ * from the transaction. */
+#define PLACE_FOR_EACH(place, txn, subject)                                                        \
+    RECORD_FOR_EACH (place, place_cursor(txn, subject), place_next)
+struct table_cursor place_cursor(struct catalog_txn *txn, struct bytes subject);
+bool place_next(struct table_cursor *cursor, struct place *out);
+/* Does any pipeline list the subject, which is not empty? */
+bool subject_has_place(struct catalog_txn *txn, struct bytes subject);
+
+/* In apply: the pipeline gets another document. The keys of both objects are the valid subjects
+ * that the former and the new document list. Either may be empty. */
 void places_replace(struct catalog_txn *txn, struct bytes pipeline, json_t *before, json_t *after);
 
 /* Give an account all vacant places of its name. Needs LEVEL_12. ERROR_NOT_FOUND: there is no such

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "store/catalog/table.h"
 
 #include <stdint.h>
 
@@ -13,11 +14,11 @@
  * Owners have a table of their own, so that setting one does not revise a pipeline. A request
  * states owners in its auth context (store/catalog/access/auth_context.h), so a setting and its
  * owner are one entry of the log. The auth context also says whether the caller was admitted
- * without admin on the cluster. owners_check() judges every command of such a caller. */
+ * without admin on the cluster. Every command of such a caller is judged by
+ * store/catalog/config/lead_commands.h. */
 
-struct catalog_txn;
 struct command_context;
-struct outcome;
+struct unpacker;
 
 /* The kinds of settings that can have an owner. The numbers are stored. */
 enum owned_kind : uint8_t {
@@ -40,9 +41,34 @@ struct bytes catalog_owner(struct catalog_txn *txn, enum owned_kind kind, struct
 void owners_state(struct buffer *owners, enum owned_kind kind, struct bytes name,
                   struct bytes owner);
 
-/* At the end of each successful command: store the stated owners, and delete those of deleted
- * settings. If the command is delegated, fail it with ERROR_DENIED unless its actor may change the
- * old and the new value of everything that it has changed. */
-void owners_check(const struct command_context *context, struct outcome *outcome);
+/* The noun of the command line, such as "group". kind is not OWNED_NONE. */
+const char *owned_noun(enum owned_kind kind);
+/* Does the setting exist, with or without an owner? */
+bool owned_exists(struct catalog_txn *txn, enum owned_kind kind, struct bytes name);
+/* The kind of a robot's name or of "group:NAME". *name borrows from subject. */
+enum owned_kind owned_subject(struct bytes subject, struct bytes *name);
+
+/* --- for apply -------------------------------------------------------------------------------- */
+
+/* A setting with its owner. */
+struct ownership {
+    enum owned_kind kind;
+    struct bytes name, owner;
+};
+
+/* Read the next of the owners of an auth context. False at their end, and after an error. */
+bool owners_next(struct unpacker *in, struct ownership *out);
+/* Does the command state the setting's owner? If so, *owner borrows it from the command. */
+bool owner_is_stated(const struct command_context *context, enum owned_kind kind, struct bytes name,
+                     struct bytes *owner);
+/* ERROR_INVALID unless the owner is empty, or a pattern that can match a repository. */
+enum error owner_check_form(struct bytes owner, struct reason *why);
+/* Store the owner, or delete it if it is empty, and audit that. It does nothing if the owner stays
+ * the same. Nothing in ownership may be borrowed from the catalog. */
+void owner_store(const struct command_context *context, const struct ownership *ownership);
+/* The kind whose settings exist by the records of this table, or OWNED_NONE. */
+enum owned_kind owned_kind_of_table(enum table table);
+/* Read a record of TABLE_SETTING_OWNERS. The result borrows from both. */
+struct ownership ownership_unpack(struct bytes key, struct bytes value);
 
 #endif

@@ -7,6 +7,7 @@
 #include "store/catalog/audit/changes/records.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/leads.h"
 #include "store/catalog/difference/events.h"
 #include "store/catalog/difference/losses.h"
 #include "store/catalog/difference/part.h"
@@ -136,6 +137,20 @@ static bool gather(const struct command_context *context, enum command_kind kind
     return n == 0;
 }
 
+/* A lead sees the team's settings, but not the other groups that a deleted robot leaves. */
+static bool is_led(const struct command_context *context, const json_t *object)
+{
+    for (enum owned_kind kind = OWNED_GROUP; kind <= OWNED_PIPELINE; kind++) {
+        if (bytes_equal_string(json_member_bytes(object, "kind"), owned_noun(kind))) {
+            return actor_leads(context, catalog_owner(context->txn, kind,
+                                                      json_member_bytes(object, "name"))) ||
+                   actor_leads(context,
+                               json_member_bytes(json_object_get(object, "before"), "owner"));
+        }
+    }
+    return false;
+}
+
 /* --- members for people ----------------------------------------------------------------------- */
 
 static bool is_nothing(const json_t *value)
@@ -227,6 +242,7 @@ json_t *difference_of_command(const struct command_context *context, enum comman
     set_if(difference, "more", !gather(context, kind, objects));
     json_object_foreach(objects, key, object)
     {
+        set_if(object, "is_own", context->is_delegated && is_led(context, object));
         losses_note(context->txn, object);
         if (finish(object)) {
             json_array_append(changes, object);

@@ -12,6 +12,7 @@
 #include "store/catalog/access/trust.h"
 #include "store/catalog/audit/changes/records.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/owners.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/difference/part.h"
 #include "store/catalog/table.h"
@@ -348,6 +349,19 @@ static void refine_join_token(const struct reading *reading)
     part_set_name(reading->part, bytes_of_string(reading->part->before != NULL ? id : "(new)"));
 }
 
+static void show_owner(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
+{
+    (void)other;
+    buffer_append(&out->object, ownership_unpack(key, value).name);
+    out->fields = json_pack("{s:o}", "owner", record_text(value));
+}
+
+static void refine_owner(const struct reading *reading)
+{
+    part_set_kind(reading->part, owned_noun(ownership_unpack(reading->key, reading->value).kind));
+    reading->part->is_detail = true;
+}
+
 static void show_trust(struct shown *out, struct bytes key, struct bytes value, struct bytes other)
 {
     struct trust_rule rule;
@@ -418,6 +432,7 @@ static const struct noun {
     [TABLE_RETENTION_RULES] = {"retention"},
     [TABLE_SCANNERS] = {"scanner"},
     [TABLE_EXCEPTIONS] = {"exception"},
+    [TABLE_SETTING_OWNERS] = {"owner", refine_owner, .show = show_owner},
     [TABLE_BUCKET] = {"bucket"},
     [TABLE_REMOTES] = {"remote", refine_remote},
     [TABLE_BLOCKED] = {"remote", refine_blocked},

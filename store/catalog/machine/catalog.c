@@ -29,6 +29,7 @@
 #include "base/pack.h"
 #include "base/turn_cause.h"
 #include "store/catalog/access/auth_context.h"
+#include "store/catalog/access/key_holders.h"
 #include "store/catalog/audit/changes/changes.h"
 #include "store/catalog/cached/evictions.h"
 #include "store/catalog/catalog_read.h"
@@ -36,7 +37,9 @@
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/config/lead_commands.h"
 #include "store/catalog/config/overlaps.h"
+#include "store/catalog/config/owners_check.h"
 #include "store/catalog/content/awaited.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/read_only.h"
@@ -368,32 +371,39 @@ static void store_result(struct catalog_txn *txn, struct bytes id, struct bytes 
     state->next_sequence++;
 }
 
-/* Fails the outcome unless the client's login, rights and names count at this place in the log. */
+/* Fails the outcome unless the client's login, rights and names count at this place in the log.
+ * The context then borrows from *auth. */
 static bool auth_context_allows(struct command_context *context, struct bytes packed,
-                                struct outcome *outcome)
+                                struct auth_context *auth, struct outcome *outcome)
 {
-    struct auth_context auth;
-
     if (packed.size == 0) {
         return true;
     }
-    outcome->error = auth_context_unpack(packed, &auth) == OK
-                         ? auth_context_check(context->txn, &auth, context->now_ms, &outcome->why)
+    /* Members below LEVEL_12 cannot decode owners, and all must refuse them alike. */
+    outcome->error = auth_context_unpack(packed, auth) == OK &&
+                             ((auth->owners.size == 0 && !auth->is_delegated) ||
+                              catalog_level(context->txn) >= LEVEL_12)
+                         ? auth_context_check(context->txn, auth, context->now_ms, &outcome->why)
                          : fail(&outcome->why, ERROR_INVALID,
                                 "cannot decode the authentication context of the command");
     if (outcome->error == OK) {
-        context->rights = auth.rights;
-        outcome->error = name_resolutions_check(context->txn, auth.names, &outcome->why);
+        context->rights = auth->rights;
+        context->owners = auth->owners;
+        context->is_delegated = auth->is_delegated;
+        context->key = auth_context_key(auth);
+        outcome->error = name_resolutions_check(context->txn, auth->names, &outcome->why);
     }
     if (outcome->error == OK) {
-        outcome->error = settings_check_seen(context->txn, auth.settings_seen, &outcome->why);
+        outcome->error = settings_check_seen(context->txn, auth->settings_seen, &outcome->why);
     }
     return outcome->error == OK;
 }
 
-/* Run the command's row and the checks that hold for all. Its undo records stay open. */
+/* Run the command's row and the checks that hold for all. Its undo records stay open. The
+ * result borrows from *auth. */
 static struct command_context try_row(struct catalog_txn *txn, const struct envelope *envelope,
-                                      const struct catalog_entry *entry, struct outcome *outcome)
+                                      const struct catalog_entry *entry, struct auth_context *auth,
+                                      struct outcome *outcome)
 {
     const struct command_row *row = row_of(txn, envelope->kind);
     struct apply_state *state = &txn->catalog->state;
@@ -411,14 +421,19 @@ static struct command_context try_row(struct catalog_txn *txn, const struct enve
     unpack_start(&body, envelope->body);
     undo_begin(&txn->catalog->undo);
     quota_forget(txn->catalog);
-    if (level_allows(txn, row, outcome) && auth_context_allows(&context, envelope->auth, outcome)) {
-        row->apply(&context, &body, outcome);
+    if (level_allows(txn, row, outcome) &&
+        auth_context_allows(&context, envelope->auth, auth, outcome) &&
+        demoted_key_check(&context, row->kind, outcome)) {
+        lead_commands_apply(&context, row, &body, outcome);
     }
     if (outcome->error == OK) {
         read_only_check(&context, envelope->kind, outcome);
     }
     if (outcome->error == OK) {
         overlaps_check(&context, outcome);
+    }
+    if (outcome->error == OK) {
+        owners_check(&context, outcome);
     }
     if (outcome->error == OK) {
         quota_check(&context, evict_for_quota, outcome);
@@ -439,11 +454,12 @@ static struct command_context try_row(struct catalog_txn *txn, const struct enve
 static void run_row(struct catalog_txn *txn, const struct envelope *envelope,
                     const struct catalog_entry *entry, struct outcome *outcome)
 {
-    struct command_context context = try_row(txn, envelope, entry, outcome);
+    struct auth_context auth;
+    struct command_context context = try_row(txn, envelope, entry, &auth, outcome);
 
     if (outcome->error == OK) {
         audit_changes(&context, envelope->kind);
-        settings_see_change(&context, envelope->kind);
+        settings_see_command(&context, envelope->kind, envelope->body);
     } else {
         undo_revert(&txn->catalog->undo, txn);
         undo_begin(&txn->catalog->undo);
@@ -551,11 +567,12 @@ static json_t *try_and_abort(struct catalog *catalog, const struct envelope *env
     const struct apply_state state = catalog->state;
     struct catalog_txn txn = {.catalog = catalog};
     struct command_context context;
+    struct auth_context auth;
     json_t *difference;
 
     table_file_begin(catalog->current, true, &txn);
     (void)turn_set_cause(TURN_CAUSE("dry run", row_of(&txn, envelope->kind)->name));
-    context = try_row(&txn, envelope, &entry, outcome);
+    context = try_row(&txn, envelope, &entry, &auth, outcome);
     difference = outcome->error == OK ? difference_of_command(&context, envelope->kind) : NULL;
     if (difference != NULL) {
         inspect(&txn, difference);

@@ -1,0 +1,27 @@
+#ifndef STORE_CATALOG_CONFIG_LEAD_ACCOUNTS_H
+#define STORE_CATALOG_CONFIG_LEAD_ACCOUNTS_H
+
+#include "base/bytes.h"
+#include "store/catalog/config/owners.h"
+
+/* A group or a robot has more than its own grants: others can list its name, or put it in their
+ * groups. Whoever does that lends their grants to the team on purpose. But a lead never decides who
+ * has admin, approve or a deny rule, or a say in the pipeline of somebody else.
+ *
+ * These functions judge a delegated command after it has been applied. Their setting is a group or
+ * a robot of the actor's team. False: the outcome has failed. */
+
+struct outcome;
+
+/* The name of a new setting must give it nothing. */
+bool lead_may_take_name(const struct command_context *context, const struct ownership *setting,
+                        struct outcome *outcome);
+/* A robot was changed or deleted, or has got a key. */
+bool lead_may_control_robot(const struct command_context *context, const struct ownership *robot,
+                            struct outcome *outcome);
+/* A subject has entered or left groups, because the setting was changed or deleted. former: its
+ * record of TABLE_MEMBERSHIPS before, or empty. */
+bool lead_may_move_member(const struct command_context *context, const struct ownership *setting,
+                          struct bytes member, struct bytes former, struct outcome *outcome);
+
+#endif

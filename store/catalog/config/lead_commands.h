@@ -1,0 +1,21 @@
+#ifndef STORE_CATALOG_CONFIG_LEAD_COMMANDS_H
+#define STORE_CATALOG_CONFIG_LEAD_COMMANDS_H
+
+/* The one place through which every command of a team's lead passes, whether it comes from a route,
+ * a file or a dry run. It reads the command's undo records, so it sees the old and the new value of
+ * the setting. A command or a table that it does not list is the administrator's.
+ *
+ * The commands of a bundle are judged one by one. Otherwise the first could give the actor a right
+ * or a vote, the second use it, and the third remove the traces. */
+
+struct command_context;
+struct command_row;
+struct outcome;
+struct unpacker;
+
+/* Call the row's apply. If the command is delegated, fail the outcome unless its actor may change
+ * all that it has changed, and store the owner of a new setting. */
+void lead_commands_apply(const struct command_context *context, const struct command_row *row,
+                         struct unpacker *body, struct outcome *outcome);
+
+#endif
