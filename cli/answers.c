@@ -78,6 +78,7 @@ static const struct answer_form forms[] = {
     LIST("access/keys", "keys"),
     {"POST", "/api/v1/access/keys", "password", false, NULL, NULL},
     ONE("access/own", "subject"),
+    PAGES("access/repository", "accounts", by_name),
     LIST("access/shortfalls", "shortfalls"),
     ONE("access/sources", "sources"),
     ONE("access/subjects/*", "subject"),

@@ -1,4 +1,5 @@
 #include "base/json.h"
+#include "cli/access/repository_access.h"
 #include "cli/account_argument.h"
 #include "cli/answers.h"
 #include "cli/change.h"
@@ -19,6 +20,7 @@
 
 static struct {
     bool is_deny;
+    const char *repository;
 } given;
 
 static void print_rows(struct cli_table *table, const json_t *list, const char *says)
@@ -78,6 +80,15 @@ static int change_grants(const struct cli_args *args, const char *kind)
 
 static int run_list(const struct cli_args *args)
 {
+    if (given.repository != NULL) {
+        return args->n == 0
+                   ? cli_repository_access_list(args->client, given.repository)
+                   : cli_fail(CLI_USAGE, "specify a subject or a repository; `caisson access why` "
+                                         "explains one permission of a user on a repository");
+    }
+    if (args->n == 1 && strchr(args->items[0], '/') != NULL) { /* No subject has one. */
+        return cli_repository_access_list(args->client, args->items[0]);
+    }
     if (args->n == 0) {
         return cli_get(args->client, "/api/v1/access/own", print_subject);
     }
@@ -103,19 +114,29 @@ static int run_deny(const struct cli_args *args)
     return change_grants(args, "deny");
 }
 
+static const struct cli_option list_options[] = {CLI_OPTION("--repository", given.repository), {}};
 static const struct cli_option revoke_options[] = {CLI_OPTION("--deny", given.is_deny), {}};
 
 const struct cli_command cli_access_commands[] = {
     {"access list", "list permissions and where they come from",
-     "Usage: caisson access list [SUBJECT]\n"
+     "Usage: caisson access list [SUBJECT|REPOSITORY] [OPTIONS]\n"
+     "\n"
+     "  --repository NAME  the repository, if its name has no '/'\n"
      "\n"
      "SUBJECT is a user, a robot, group:NAME, or anonymous (everyone, including\n"
      "clients that are not logged in). Without SUBJECT, the command lists your own\n"
      "permissions.\n"
      "\n"
-     "Example:\n"
-     "  caisson access list alice\n",
-     CLI_ACTION(run_list, {0, 1, NAME_A_SUBJECT})},
+     "For a REPOSITORY, it lists who can pull, push or approve, with the grants and\n"
+     "deny rules that apply. This needs audit or admin on the repository. APPROVE\n"
+     "means that a gate of the repository's stage accepts the user's approval, unless\n"
+     "it excludes them as the requester or builder of a particular image. Users of a\n"
+     "directory or issuer are listed once they have an account.\n"
+     "\n"
+     "Examples:\n"
+     "  caisson access list alice\n"
+     "  caisson access list prod/shop/web\n",
+     CLI_ACTION(run_list, {0, 1, NAME_A_SUBJECT ", or a repository"}, list_options)},
     {"access grant", "grant permissions to a user, a group or everyone",
      "Usage: caisson access grant SUBJECT ACTIONS:PATTERN...\n"
      "\n"

@@ -8,7 +8,8 @@
 #include <string.h>
 
 /* `caisson completion SHELL`. A script is a text with lists in it, one row for each command.
- * The shell code in the text decides which words to offer. */
+ * The shell code in the text decides which words to offer. For names in the registry, it runs
+ * complete_line.c. */
 
 constexpr int LISTS = 2;
 
@@ -33,16 +34,54 @@ static void print_quoted(const char *text, const char *escaped, const char *quot
     }
 }
 
+static bool has_named_arguments(const struct cli_takes *takes)
+{
+    for (size_t i = 0; i < CLI_ARGUMENTS_MAX; i++) {
+        if (takes->arguments[i] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* --- bash ------------------------------------------------------------------------------------- */
 
 static const char bash_begin[] =
     "# Completion of caisson for bash, made by `caisson completion bash`.\n"
     "\n"
     "# What each command takes: words, --flags, --options= with any value, or with these.\n"
+    "# NAMES: some of its words are names in the registry.\n"
     "declare -gA _caisson_commands=(\n";
 
 static const char bash_end[] =
     ")\n"
+    "\n"
+    "# Bash has split the words at : = and @, and replaces only $1 of the last one.\n"
+    "_caisson_names()\n"
+    "{\n"
+    "    local rest=${COMP_LINE:0:COMP_POINT} one name start\n"
+    "    local -a typed=()\n"
+    "\n"
+    "    for one in \"${COMP_WORDS[@]:0:COMP_CWORD + 1}\"; do\n"
+    "        if ((${#typed[@]} == 0)) || [[ $rest == [[:blank:]]* ]]; then\n"
+    "            typed+=('')\n"
+    "        fi\n"
+    "        rest=${rest#\"${rest%%[![:blank:]]*}\"}\n"
+    "        typed[-1]+=${rest:0:${#one}}\n"
+    "        rest=${rest:${#one}}\n"
+    "    done\n"
+    "    typed=(\"${typed[@]//[\\\"\\']/}\")\n"
+    "    typed=(\"${typed[@]/#\\~\\//$HOME/}\")\n"
+    "    start=${typed[-1]#--*=}\n"
+    "    start=${start%\"$1\"}\n"
+    "    while IFS=$'\\t' read -r name one; do\n"
+    "        COMPREPLY+=(\"${name#\"$start\"}\")\n"
+    "        if [[ $name == *[/:] ]]; then\n"
+    "            compopt -o nospace\n"
+    "        fi\n"
+    "    done < <(command \"${typed[0]}\" help --complete \"${typed[@]:1}\" 2> /dev/null)\n"
+    "    ((${#COMPREPLY[@]} > 0))\n"
+    "}\n"
     "\n"
     "_caisson()\n"
     "{\n"
@@ -64,6 +103,10 @@ static const char bash_end[] =
     "    else\n"
     "        takes=${_caisson_commands[\"${line[0]} "
     "${line[1]-}\"]-${_caisson_commands[${line[0]}]-}}\n"
+    "    fi\n"
+    "    if [[ $takes == 'NAMES '* ]]; then\n"
+    "        takes=${takes#NAMES }\n"
+    "        _caisson_names \"${2-}\" && return\n"
     "    fi\n"
     "    for one in \"${!_caisson_commands[@]}\"; do\n"
     "        if ((${#line[@]} == 0)); then\n"
@@ -97,9 +140,15 @@ static const char bash_end[] =
 static void bash_row(const struct cli_command *command)
 {
     struct cli_takes takes;
+    bool has_names;
 
     cli_takes_read(command, &takes);
-    printf("    ['%s']='%s%s", command->name, takes.words, takes.words[0] == '\0' ? "" : " ");
+    has_names = has_named_arguments(&takes);
+    for (size_t i = 0; i < takes.n; i++) {
+        has_names = has_names || takes.options[i].names != 0;
+    }
+    printf("    ['%s']='%s%s%s", command->name, has_names ? "NAMES " : "", takes.words,
+           takes.words[0] == '\0' ? "" : " ");
     for (size_t i = 0; i < takes.n; i++) {
         const struct cli_taken *option = &takes.options[i];
 
@@ -119,8 +168,20 @@ static void bash_row(const struct cli_command *command)
 static const char zsh_begin[] =
     "#compdef caisson\n"
     "# Completion of caisson for zsh, made by `caisson completion zsh`.\n"
+    "_caisson_names() {\n"
+    "    local line\n"
+    "    local -a whole starts\n"
+    "    for line in ${(f)\"$(command \"$typed[1]\" help --complete \"${(@)typed[2,-1]}\" \\\n"
+    "        \"$IPREFIX$PREFIX\" 2> /dev/null)\"}; do\n"
+    "        line=${${line//:/\\\\:}/$'\\t'/:}\n"
+    "        [[ $line == *[/:] ]] && starts+=(\"$line\") || whole+=(\"$line\")\n"
+    "    done\n"
+    "    _describe name whole -- starts -S ''\n"
+    "}\n"
     "_caisson() {\n"
     "    local one name\n"
+    "    local -a typed=(\"${(@Q)words[1,CURRENT-1]}\")\n"
+    "    typed=(\"${(@)typed/#\\~\\//$HOME/}\")\n"
     "    local -a found takes commands=(\n";
 
 static const char zsh_middle[] =
@@ -203,6 +264,8 @@ static void zsh_row(const struct cli_command *command)
             printf("(%s)", option->words);
             break;
         case CLI_VALUE_ANY:
+            printf("%s", option->names != 0 ? "{_caisson_names}" : "");
+            break;
         case CLI_VALUE_NONE:
             break;
         }
@@ -210,7 +273,8 @@ static void zsh_row(const struct cli_command *command)
     }
     /* Without a row for arguments, options after one would not be completed. */
     if (takes.words[0] == '\0') {
-        printf("            '*:argument:{:}'\n");
+        printf("            '*:argument:{%s}'\n",
+               has_named_arguments(&takes) ? "_caisson_names" : ":");
     } else {
         printf("            '*:argument:(%s)'\n", takes.words);
     }
@@ -243,6 +307,13 @@ static const char fish_middle[] =
     "    end\n"
     "end\n"
     "\n"
+    "# The names in the registry that the word at the cursor may become.\n"
+    "function __caisson_names\n"
+    "    set -l line (string replace -r -- '^~/' \"$HOME/\" (commandline -opc))\n"
+    "    set -l word (commandline -ct | string trim -c '\"\\'')\n"
+    "    command -q -- $line[1]; and command $line[1] help --complete $line[2..] \"$word\"\n"
+    "end\n"
+    "\n"
     "complete -c caisson -f\n"
     "complete -c caisson -n '__caisson_after' -a help -d 'explain a command'\n"
     "complete -c caisson -n '__caisson_after' -l help -d 'show the commands and nouns'\n"
@@ -272,7 +343,7 @@ static void fish_option(const struct cli_command *command, const struct cli_take
         printf(" -x -a '%s'", option->words);
         break;
     case CLI_VALUE_ANY:
-        printf(" -x");
+        printf(" -x%s", option->names != 0 ? " -a '(__caisson_names)'" : "");
         break;
     case CLI_VALUE_NONE:
         break;
@@ -299,6 +370,10 @@ static void fish_row(const struct cli_command *command)
     printf("'\n");
     for (size_t i = 0; i < takes.n; i++) {
         fish_option(command, &takes.options[i]);
+    }
+    if (has_named_arguments(&takes)) {
+        printf("complete -c caisson -n '__caisson_runs %s' -a '(__caisson_names)'\n",
+               command->name);
     }
     if (takes.words[0] != '\0') {
         printf("complete -c caisson -n '__caisson_runs %s' -a '%s'\n", command->name, takes.words);

@@ -34,7 +34,10 @@ const struct cli_command cli_program_commands[] = {
      "  zsh    for the current shell: source <(caisson completion zsh)\n"
      "  fish   for the current shell: caisson completion fish | source\n"
      "\n"
-     "Installing Caisson also installs these scripts for each shell.\n"
+     "Installing Caisson also installs these scripts for each shell. They complete\n"
+     "commands and options, and ask the registry for images, stages, pipelines,\n"
+     "accounts and promotions. If it does not answer within 2 seconds, or you are not\n"
+     "logged in, they offer no names.\n"
      "\n"
      "Example:\n"
      "  mkdir -p ~/.local/share/bash-completion/completions\n"
@@ -85,6 +88,8 @@ static int run_help(int argc, char **argv)
         cli_topic_named(argv[0])->print();
     } else if (strcmp(argv[0], "--completion") == 0) {
         return cli_completion_print(commands, argc == 2 ? argv[1] : "");
+    } else if (strcmp(argv[0], "--complete") == 0) {
+        return cli_complete_line(commands, argc - 1, argv + 1);
     } else if (argv[0][0] == '-') {
         return cli_fail(CLI_USAGE,
                         "'help' accepts a command, a noun, a topic, --all, --man or --markdown");

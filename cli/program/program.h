@@ -18,5 +18,8 @@ void cli_man_print(const struct cli_command *commands);
 void cli_markdown_print(const struct cli_command *commands);
 /* Print the script that completes commands in this shell; returns the exit code. */
 int cli_completion_print(const struct cli_command *commands, const char *shell);
+/* Print the names in the registry that the last word may become. argv: a command line without the
+ * program. It reports no error, and returns CLI_FAILED if it has no names. */
+int cli_complete_line(const struct cli_command *commands, int argc, char **argv);
 
 #endif

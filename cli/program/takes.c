@@ -1,8 +1,10 @@
 #include "cli/program/takes.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/options.h"
+#include "cli/program/complete_names.h"
 #include "cli/program/help.h"
 
 #include <ctype.h>
@@ -52,6 +54,104 @@ static void read_list(const char *text, char *words, size_t size)
     }
     if (*text != '\0' || !has_or) {
         words[0] = '\0';
+    }
+}
+
+/* --- names in the registry -------------------------------------------------------------------- */
+
+constexpr unsigned SUBJECTS = NAMES_ACCOUNTS | NAMES_GROUP_SUBJECTS;
+
+/* The first row that fits decides. */
+static const struct meaning {
+    const char *command; /* The start of the name in the synopsis. */
+    const char *word;    /* An option, or a placeholder. */
+    unsigned names;
+} meanings[] = {
+    {"", "--pipeline", NAMES_PIPELINES},
+    {"", "--stage", NAMES_STAGES},
+    {"", "--repository", NAMES_REPOSITORIES},
+    {"", "--person", NAMES_ACCOUNTS},
+    {"", "--actor", NAMES_ACCOUNTS},
+    {"", "--account", NAMES_ACCOUNTS},
+    {"group ", "--member", SUBJECTS},
+    {"group ", "--add-member", SUBJECTS},
+    {"group ", "--remove-member", SUBJECTS},
+    {"group create", "NAME", 0},
+    {"group ", "NAME", NAMES_GROUPS},
+    {"pipeline create", "NAME", 0},
+    {"pipeline ", "NAME", NAMES_PIPELINES},
+    {"robot create", "NAME", 0},
+    {"robot ", "NAME", NAMES_ROBOTS},
+    {"user create", "NAME", 0},
+    {"user ", "NAME", NAMES_ACCOUNTS},
+    {"scanner ", "ACCOUNT", NAMES_ACCOUNTS},
+    {"access why", "USER", NAMES_ACCOUNTS},
+    {"repository rename", "FROM", NAMES_REPOSITORIES},
+    {"stage diff", "FROM", NAMES_STAGES},
+    {"stage diff", "TO", NAMES_STAGES},
+    {"promotion receipt", "ID", NAMES_PROMOTIONS},
+    {"promotion show", "PROMOTION", NAMES_PROMOTIONS},
+    {"promotion why", "PROMOTION", NAMES_PROMOTIONS},
+    {"", "PROMOTION", NAMES_OPEN_PROMOTIONS},
+    {"", "IMAGE", NAMES_IMAGES},
+    {"", "REPOSITORY:TAG", NAMES_IMAGES},
+    {"", "REPOSITORY", NAMES_REPOSITORIES},
+    {"", "STAGE", NAMES_STAGES},
+    {"", "SUBJECT", SUBJECTS},
+};
+
+/* The first line of a --help, from the command's name on. Short forms share that of the long. */
+static struct bytes synopsis_of(const struct cli_command *command)
+{
+    static const char start[] = "Usage: caisson ";
+    const char *at = strstr(command->usage, start);
+
+    return at == NULL ? BYTES_NONE
+                      : bytes_of(at + strlen(start), strcspn(at + strlen(start), "\n"));
+}
+
+/* word: an option, or a placeholder such as "[STAGE|IMAGE]". */
+static unsigned names_of(struct bytes synopsis, struct bytes word)
+{
+    unsigned names = 0;
+
+    for (size_t at = 0, end; at < word.size; at = end + 1) {
+        for (end = at; end < word.size && strchr("[]|.", word.data[end]) == NULL; end++) {
+        }
+        for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {
+            if (bytes_equal_string(bytes_slice(word, at, end), meanings[i].word) &&
+                bytes_starts_with(synopsis, bytes_of_string(meanings[i].command))) {
+                names |= meanings[i].names;
+                break;
+            }
+        }
+    }
+    return names;
+}
+
+/* The arguments stand between the command's name and its first option. */
+static void read_arguments(struct bytes synopsis, unsigned arguments[CLI_ARGUMENTS_MAX])
+{
+    size_t n = 0, n_optional = 0;
+
+    for (struct bytes rest = synopsis; rest.size > 0 && n < CLI_ARGUMENTS_MAX;) {
+        ptrdiff_t space = bytes_find(rest, ' ');
+        struct bytes word = space < 0 ? rest : bytes_slice(rest, 0, (size_t)space);
+        bool is_optional = bytes_starts_with(word, BYTES_LITERAL("["));
+        bool repeats = bytes_find(word, '.') >= 0;
+
+        rest = space < 0 ? BYTES_NONE : bytes_slice(rest, word.size + 1, rest.size);
+        if (word.size <= is_optional || islower(word.data[0])) {
+            continue;
+        }
+        if (word.data[is_optional] == '-') {
+            return;
+        }
+        for (size_t i = n - n_optional; i < (repeats ? CLI_ARGUMENTS_MAX : n + 1); i++) {
+            arguments[i] |= names_of(synopsis, word);
+        }
+        n++;
+        n_optional += is_optional;
     }
 }
 
@@ -107,7 +207,7 @@ static const char *find_option(const char *text, const char *name)
 }
 
 /* Read the placeholder of the option's value: "FILE", "text|json|html". */
-static void read_value(struct cli_taken *option, const char *after)
+static void read_value(struct cli_taken *option, struct bytes synopsis, const char *after)
 {
     size_t size = *after == ' ' ? strcspn(after + 1, " ],:\n") : 0;
     const char *value = after + 1;
@@ -125,6 +225,12 @@ static void read_value(struct cli_taken *option, const char *after)
         option->value = CLI_VALUE_FILE;
     } else if (size == 3 && strncmp(value, "DIR", 3) == 0) {
         option->value = CLI_VALUE_DIRECTORY;
+    } else {
+        option->names |= names_of(synopsis, bytes_of_string(option->name));
+        /* In an option, NAME is that of something else than the command's noun. */
+        if (strncmp(value, "NAME", 4) != 0) {
+            option->names |= names_of(synopsis, bytes_of(value, size));
+        }
     }
 }
 
@@ -150,7 +256,7 @@ bool cli_usage_describes(const char *usage, const char *name)
     return at != NULL;
 }
 
-static void read_option(struct cli_taken *option, const char *text)
+static void read_option(struct cli_taken *option, struct bytes synopsis, const char *text)
 {
     const char *examples = strstr(text, "\nExample");
 
@@ -159,7 +265,7 @@ static void read_option(struct cli_taken *option, const char *text)
          at = find_option(at + 1, option->name)) {
         const char *row = row_of(text, at);
 
-        read_value(option, at + strlen(option->name));
+        read_value(option, synopsis, at + strlen(option->name));
         if (option->about[0] == '\0' && row != NULL) {
             read_description(row, option->about, sizeof option->about);
         }
@@ -216,6 +322,7 @@ static void share(struct cli_taken *option, const struct cli_taken *other)
     }
     if (option->value == CLI_VALUE_ANY) {
         option->value = other->value;
+        option->names |= other->names;
         memcpy(option->words, other->words, sizeof option->words);
     }
     if (option->about[0] == '\0') {
@@ -240,13 +347,16 @@ static void drop_untold(const struct cli_command *command, struct cli_takes *tak
 
 void cli_takes_read(const struct cli_command *command, struct cli_takes *takes)
 {
+    struct bytes synopsis = synopsis_of(command);
+
     *takes = (struct cli_takes){};
+    read_arguments(synopsis, takes->arguments);
     take_tables(command->action, takes);
     read_words(command->usage, takes);
     drop_untold(command, takes);
     for (size_t i = 0; i < takes->n; i++) {
-        read_option(&takes->options[i], command->usage);
-        read_option(&takes->options[i], cli_common_usage);
+        read_option(&takes->options[i], synopsis, command->usage);
+        read_option(&takes->options[i], synopsis, cli_common_usage);
     }
     CHECK(takes->n < CLI_TAKES_MAX);
     takes->options[takes->n++] =

@@ -22,16 +22,20 @@ struct cli_taken {
     uintptr_t target; /* The same for both names of one option. */
     bool may_repeat;
     enum cli_value value;
+    unsigned names;  /* What its value may name in the registry (cli/program/complete_names.h). */
     char words[160]; /* CLI_VALUE_WORDS: separated by spaces. */
     char about[200]; /* From --help; may be empty. */
 };
 
 constexpr int CLI_TAKES_MAX = 64;
+constexpr size_t CLI_ARGUMENTS_MAX = 4;
 
 struct cli_takes {
     struct cli_taken options[CLI_TAKES_MAX];
     size_t n;
     char words[200]; /* Known arguments, separated by spaces: "handover kill-leader". */
+    /* What each argument may name in the registry. The last stands for all further ones. */
+    unsigned arguments[CLI_ARGUMENTS_MAX];
 };
 
 void cli_takes_read(const struct cli_command *command, struct cli_takes *takes);

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/pack.h"
 #include "base/text/document.h"
+#include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/glob_check.h"
 
@@ -229,4 +230,23 @@ enum error grants_take(struct grant_list *list, const struct grant_list *less, s
         }
     }
     return OK;
+}
+
+json_t *grant_with_source_json(const struct grant *grant, struct bytes through)
+{
+    json_t *object = json_pack("{s:o, s:o}", "repositories", json_of_text(grant->glob), "actions",
+                               action_names(grant->bits));
+
+    if (through.size > 0) {
+        json_object_set_new(
+            object, "through",
+            json_sprintf("%s" BYTES_FMT,
+                         bytes_equal_string(through, SUBJECT_ANONYMOUS) ? "" : SUBJECT_GROUP,
+                         BYTES_ARG(through)));
+    }
+    if ((grant->bits & (ACTION_ADMIN | GRANT_DENIES)) == ACTION_ADMIN &&
+        rights_match(grant->glob, grant->bits, BYTES_NONE)) {
+        json_object_set_new(object, "administers_cluster", json_true());
+    }
+    return object;
 }

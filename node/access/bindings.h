@@ -11,6 +11,8 @@
  * and packed, as the catalog stores them (store/catalog/access/rights.h). A role such as
  * "developer" stands for a list of actions. */
 
+struct grant;
+
 constexpr int BINDINGS_MAX = 128;
 
 /* Up to BINDINGS_MAX grants, and as many refusals. Texts are borrowed from the input. */
@@ -41,5 +43,8 @@ json_t *grants_json(struct bytes packed, unsigned mark);
 unsigned action_of_name(struct bytes name);
 /* The names of the actions in a list. The caller owns it. */
 json_t *action_names(unsigned actions);
+/* One grant or refusal, with its source. through: the group, or "anonymous", that has it; empty:
+ * the subject itself. The caller owns the result. */
+json_t *grant_with_source_json(const struct grant *grant, struct bytes through);
 
 #endif

@@ -90,6 +90,7 @@
     routes_sign_on_device, \
     routes_sign_on_trial, \
     routes_explain, \
+    routes_repository_access, \
     routes_token, \
     routes_issuers, \
     routes_failures, \

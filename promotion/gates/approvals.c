@@ -48,18 +48,21 @@ static_assert(APPROVALS_MAX <= SEATS_PEOPLE_MAX, "all who have approved can be s
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
+static bool has_right(struct catalog_txn *txn, struct bytes actor, struct bytes target)
+{
+    struct rights rights = subject_rights(txn, actor, target);
+
+    return rights.is_known && (rights_settle(&rights) & ACTION_APPROVE) != 0;
+}
+
 bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotion,
                        struct bytes actor, uint64_t decided_ms)
 {
-    size_t i;
-
     if (!catalog_account_stands(txn, actor, decided_ms)) {
         return false;
     }
-    for (i = 0; i < promotion_size(promotion); i++) {
-        struct rights rights = subject_rights(txn, actor, promotion->items[i].target);
-
-        if (!rights.is_known || (rights_settle(&rights) & ACTION_APPROVE) == 0) {
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        if (!has_right(txn, actor, promotion->items[i].target)) {
             return false;
         }
     }
@@ -523,13 +526,39 @@ static size_t count_lists(struct catalog_txn *txn, const struct gate *gate, stru
     return 1;
 }
 
+/* The same for all gates of the stage, and their parts. */
+static size_t count_stage_lists(struct catalog_txn *txn, const struct stage *stage,
+                                struct bytes actor, struct role role, bool *is_listed)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < stage->n_gates; i++) {
+        const struct gate *gate = &stage->gates[i];
+
+        n += count_lists(txn, gate, actor, role, is_listed);
+        for (size_t k = 0; k < gate->n_parts; k++) {
+            n += count_lists(txn, &gate->parts[k], actor, role, is_listed);
+        }
+    }
+    return n;
+}
+
+bool gates_accept_approver(struct catalog_txn *txn, const struct stage *stage, struct bytes target,
+                           struct bytes actor)
+{
+    bool is_listed = false;
+
+    return catalog_account_stands(txn, actor, UINT64_MAX) && has_right(txn, actor, target) &&
+           count_stage_lists(txn, stage, actor, (struct role){}, &is_listed) > 0 && is_listed;
+}
+
 enum error gates_check_approver(struct catalog_txn *txn, const struct stage *stage,
                                 const struct promotion *promotion, struct bytes actor,
                                 bool is_approval, struct reason *why)
 {
     struct role role = role_of(txn, promotion, actor);
     bool is_listed = false;
-    size_t n_gates = 0, i, k;
+    size_t n_gates;
 
     if (catalog_is_robot(txn, actor)) {
         return fail(why, ERROR_NOT_ELIGIBLE, "%.*s is a robot: approvals come from people",
@@ -542,14 +571,7 @@ enum error gates_check_approver(struct catalog_txn *txn, const struct stage *sta
                     BYTES_ARG(actor), stage->name, BYTES_ARG(promotion->items[0].target),
                     promotion_size(promotion) > 1 ? ", ..." : "");
     }
-    for (i = 0; i < stage->n_gates; i++) {
-        const struct gate *gate = &stage->gates[i];
-
-        n_gates += count_lists(txn, gate, actor, role, &is_listed);
-        for (k = 0; k < gate->n_parts; k++) {
-            n_gates += count_lists(txn, &gate->parts[k], actor, role, &is_listed);
-        }
-    }
+    n_gates = count_stage_lists(txn, stage, actor, role, &is_listed);
     if (!is_approval) {
         return OK;
     }

@@ -25,6 +25,10 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
 enum error gates_check_approver(struct catalog_txn *txn, const struct stage *stage,
                                 const struct promotion *promotion, struct bytes actor,
                                 bool is_approval, struct reason *why);
+/* Would that check accept the actor's approval for one repository of the stage, if the actor had
+ * neither requested nor built what is promoted? */
+bool gates_accept_approver(struct catalog_txn *txn, const struct stage *stage, struct bytes target,
+                           struct bytes actor);
 
 /* Is this approval of the promotion worth giving again? It is if its account has changed, or if it
  * has used up half of its life at one of the stage's gates. */

@@ -26,7 +26,7 @@ extern const struct route routes_token[];
 /* Keys of people (store/catalog/access/keys.h). The table ends with a row of zeros.
  *
  *   GET    /api/v1/access/keys          {"keys": [{"name", "owner", "made", "expires", "valid"(,
- *                                       "limits")}]}: their own; for administrators all, or those
+ *                                       "limits")}]}: their own; for auditors all, or those
  *                                       of ?user=NAME
  *   POST   /api/v1/access/keys          {"name": "laptop"(, "expires": "12h", "limits": [...])}
  *                                       201 {"name": "alice@laptop", "username", "password",
@@ -54,5 +54,14 @@ enum error keys_check_limits(const json_t *body, struct reason *why);
  *
  * Users may ask about themselves, administrators about everybody. */
 extern const struct route routes_explain[];
+
+/* Who may do what with a repository. It needs audit on that repository. The table ends with a row
+ * of zeros.
+ *
+ *   GET /api/v1/access/repository?repository=NAME   {"accounts": [{"name", "kind", "actions",
+ *                                                   "grants", "deny"}], "anonymous", "repository",
+ *                                                   "pipeline", "stage", "accepts_pushes",
+ *                                                   "open_to"}, in pages by name */
+extern const struct route routes_repository_access[];
 
 #endif

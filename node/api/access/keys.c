@@ -57,7 +57,8 @@ static bool is_admin(const struct api_call *call)
 
 static enum error keys_view(struct api_call *call)
 {
-    struct bytes owner = is_admin(call) ? api_query(call, "user") : call->actor;
+    bool reads_all = exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE);
+    struct bytes owner = reads_all ? api_query(call, "user") : call->actor;
     uint64_t now_ms = agreed_time_ms(call->worker);
     json_t *keys = json_array();
     struct login_key key;

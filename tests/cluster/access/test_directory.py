@@ -9,7 +9,7 @@ import pytest
 import caisson
 import ldap_server
 import slapd
-from accounts import ask_by_token, new_user, token_of
+from accounts import ask_by_token, login_records, new_user, token_of
 from api import NODES
 from caisson import wait_until
 from connections import silent
@@ -60,6 +60,13 @@ def test_strange_names_and_passwords_are_refused(company):
     assert log_in(cluster, ("alice", "")).status == 401
     odd = log_in(cluster, ("o,brien (x)*", "obrien-secret"))
     assert odd.status == 403 and "none of your groups" in odd.error()[1], odd
+
+
+def test_a_password_that_the_directory_refuses_is_recorded_for_the_account(company):
+    cluster, _ = company
+    assert log_in(cluster, ALICE).status == 200 and log_in(cluster, ("ALICE", "a guess")).status == 401
+    records = caisson.wait_until(lambda: login_records(cluster, "alice"), 30, "it is recorded")
+    assert [record["action"] for record in records] == ["login.refused"]
 
 
 def test_who_has_no_group_that_counts_hears_so(company):

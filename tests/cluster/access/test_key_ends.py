@@ -30,7 +30,7 @@ def test_keys_that_end_soon(cluster, run):
         return re.findall(r'caisson_keys_ending\{owner="(\w+)"\} (\d+)', cluster.call(1, "/metrics").body.decode())
 
     def marked(noun):
-        return [row.split()[0] for row in rows(cluster, run, noun) if row.endswith("ends soon")]
+        return [row.split()[0] for row in rows(cluster, run, noun) if "ends soon" in row]
 
     robot_key(cluster, "later", "15d")
     robot_key(cluster, "sooner", "13d")

@@ -84,9 +84,9 @@ def test_only_a_refusal_ends_access(place, run):
     refused = cluster.call(1, "/v2/", auth=key)
     assert refused.status == 401 and "disabled" in refused.error()[1], refused
     assert re.search(r"lea +nothing \(disabled\)", run("user", "list", env=admin_env(cluster, 1)).stdout)
-    assert re.search(r"lea@laptop .* no\n", run("key", "list", env=admin_env(cluster, 1)).stdout)
+    assert re.search(r"lea@laptop .* no  ", run("key", "list", env=admin_env(cluster, 1)).stdout)
     assert groups(place, enter(place, "lea")) == ["sso-backend"], "a login restores the account"
-    assert re.search(r"lea@laptop .* yes\n", run("key", "list", env=admin_env(cluster, 1)).stdout)
+    assert re.search(r"lea@laptop .* yes  ", run("key", "list", env=admin_env(cluster, 1)).stdout)
 
     told = cluster.log(1) + "".join(run(*command, env=admin_env(cluster, 1)).stdout
                                     for command in (("audit", "list", "-o", "json"), ("config", "export")))

@@ -8,6 +8,7 @@ import pytest
 import caisson
 import issuer as issuers
 import npm_tool
+from accounts import login_records
 from api import NODES
 from caisson import request
 from client_programs import Person
@@ -43,6 +44,8 @@ def test_a_browser_logs_in_and_comes_back_to_another_node(place):
         assert (person["name"], person["groups"], person["has_password"]) == ("alice", ["sso-backend"], False)
     again = place.back(3, back, cookie)
     assert again.status == 400 and "log in again" in again.error()[1], "a code counts once"
+    records = caisson.wait_until(lambda: login_records(place.cluster, "alice"), 30, "the login is recorded")
+    assert (records[-1]["actor"], records[-1]["after"]) == ("alice", {"method": "sso"})
 
 
 @pytest.mark.long

@@ -48,9 +48,9 @@ def _say(node, run):
 
 
 def test_common_options_can_come_before_the_command(node, say):
-    users = say("user", "list", "-o", "json").stdout
+    pipelines = say("pipeline", "list", "-o", "json").stdout
     for leading in (["--server", node.url(1), "-o", "json"], ["-ojson", "--url", node.url(1)]):
-        assert say(*leading, "user", "list", CAISSON_URL="invalid://").stdout == users
+        assert say(*leading, "pipeline", "list", CAISSON_URL="invalid://").stdout == pipelines
     assert say("-q", "whoami").stdout == say("whoami", "-q").stdout
     say("--dry-run", "group", "create", "tried")
     assert "tried" not in say("group", "list").stdout

@@ -1,19 +1,16 @@
 """The result of `cmake --install`: the files, and completion in real shells."""
 import os
 import pathlib
-import pty
 import re
-import select
 import subprocess
-import time
 
 import pytest
 
 import caisson
 import manual
+from terminal import SHELLS, completer
 
 BUILD = caisson.BUILD
-SHELLS = ("bash", pytest.param("zsh", marks=pytest.mark.long), pytest.param("fish", marks=pytest.mark.long))
 
 
 def install(prefix, *options, **environment):
@@ -110,86 +107,10 @@ def test_a_build_knows_its_commit(tmp_path):
 
 # --- completion -----------------------------------------------------------------------------------
 
-class Shell:
-    """An interactive shell at a terminal, in which the command caisson prints its arguments, and Control-X A
-    inserts all completions into the line."""
-
-    def __init__(self, command, setup, environment):
-        # Not pty.fork(), whose child can deadlock if this process has threads, as the workers of xdist do.
-        self.terminal, theirs = pty.openpty()
-        self.process = subprocess.Popen(["setsid", "--ctty", *command], stdin=theirs, stdout=theirs, stderr=theirs,
-                                        env=environment)
-        os.close(theirs)
-        self.ask(setup)
-
-    def read(self, mark):
-        text, end = "", time.monotonic() + 60
-        while mark not in text:
-            ready, _, _ = select.select([self.terminal], [], [], max(0, end - time.monotonic()))
-            assert ready, f"no {mark!r} in {text!r}"
-            text += os.read(self.terminal, 65536).decode(errors="replace")
-        return text
-
-    def ask(self, line):
-        """Returns the shell's output for a line."""
-        os.write(self.terminal, f"{line}\n".encode())
-        os.write(self.terminal, b"echo E''ND\n")
-        return self.read("\nEND")
-
-    def complete(self, line):
-        text = self.ask(line + "\x18a")
-        return re.search(r"<([^<>]*)>\r?\n", text).group(1).split()
-
-    def close(self):
-        os.close(self.terminal)
-        self.process.wait()
-
-
-def start(shell, share, home):
-    environment = {"PATH": os.environ["PATH"], "HOME": str(home), "TERM": "dumb", "LANG": "C.UTF-8",
-                   "XDG_DATA_DIRS": str(share), "PS1": "", "INPUTRC": "/dev/null"}
-    if shell == "bash":
-        # Only the loader of bash-completion knows the path of the script.
-        return Shell(["bash", "--norc", "--noprofile"],
-                     "source /usr/share/bash-completion/bash_completion; "
-                     r"""bind '"\C-xa": insert-completions'; caisson() { echo "<$*>"; }""",
-                     environment)
-    return Shell(["zsh", "-f"],
-                 f"fpath=('{share}/zsh/vendor-completions' $fpath); autoload -U compinit; "
-                 "compinit -u -D; zle -C all complete-word _generic; bindkey '^Xa' all; "
-                 "zstyle ':completion:all:*' completer _all_matches _complete; "
-                 "zstyle ':completion:all:*' insert yes; caisson() { echo \"<$*>\" }", environment)
-
-
 @pytest.fixture(scope="module", params=SHELLS)
 def complete(request, installed, tmp_path_factory):
-    """complete(line): the words that the shell offers at its end."""
-    home = tmp_path_factory.mktemp("home")
-    share = installed / "share"
-    if request.param == "fish":
-        def ask(line):
-            done = subprocess.run(["fish", "-c", 'complete -C "$argv"', line], timeout=60, cwd=home,
-                                  check=True, capture_output=True, text=True, env={
-                                      # It completes only existing commands.
-                                      "PATH": f"{installed / 'bin'}:{os.environ['PATH']}",
-                                      "HOME": str(home), "XDG_DATA_DIRS": str(share)})
-            assert done.stderr == ""
-            offered = [word.split("\t")[0] for word in done.stdout.splitlines()]
-            # Fish 4 also lists words that contain the typed letters.
-            return [word for word in offered if word.startswith(line.rsplit(" ", 1)[-1])]
-        yield ask
-        return
-    shell = start(request.param, share, home)
-    shell.ask(f"cd '{home}'")
-
-    def rest(line):
-        words = shell.complete(line)
-        before = line.split()[1:] if line.endswith(" ") else line.split()[1:-1]
-        assert words[:len(before)] == before
-        return words[len(before):]
-    rest.home = home
-    yield rest
-    shell.close()
+    with completer(request.param, installed, tmp_path_factory.mktemp("home")) as offered:
+        yield offered
 
 
 @pytest.mark.parametrize("line, offered", [

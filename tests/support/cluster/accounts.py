@@ -55,3 +55,9 @@ def ask_by_token(cluster, node, token, path, method="GET", body=None):
 
 def may_push(cluster, node, login, repository):
     return cluster.call(node, f"/v2/{repository}/blobs/uploads/", "POST", b"", auth=login).status == 202
+
+
+def login_records(cluster, account):
+    """Returns the audit records of the account's logins and wrong passwords, oldest first."""
+    entries = cluster.call(1, f"/api/v1/audit/entries?object={account}").json()["entries"]
+    return [entry for entry in entries if entry["action"].startswith("login.")]
