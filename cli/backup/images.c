@@ -35,7 +35,6 @@ struct job {
     const struct cli_args *args;
     const struct import_order *order;
     struct names names;
-    bool fills_stages;
 };
 
 static size_t count_images(const struct plan *plan)
@@ -159,8 +158,7 @@ static int copy_images(const struct job *job, const struct copy_options *options
 
     target_pretend(target, job->args->is_dry_run);
     if (error == OK) {
-        error = job->fills_stages ? release_find_filled(target, &plan, &why)
-                                  : repair_images(source, target, &plan, &repaired, &why);
+        error = repair_images(source, target, &plan, &repaired, &why);
     }
     if (error == OK) {
         error = copy_plan(options, &plan, NULL, &result, &why);
@@ -169,12 +167,8 @@ static int copy_images(const struct job *job, const struct copy_options *options
         error = fail(&why, ERROR_NOT_FOUND, "backup %s has no tag in %s", source->name,
                      job->order->only.items[0]);
     }
-    if (error == OK && job->fills_stages) {
+    if (error == OK) {
         release_finish(job->args->client, target, &plan);
-        plan_remark(&plan, NULL,
-                    "a stage accepts only tagged images: if it had untagged images, restore them "
-                    "elsewhere with --into",
-                    false);
     }
     if (!job->args->is_dry_run) {
         record_transfer(job->args->client, "restore", source->name, &plan);
@@ -220,7 +214,8 @@ static int check_and_copy(const struct job *job, const struct copy_options *opti
 
 static int copy_from(const struct job *job, const char *backup, const char *tag)
 {
-    struct copy_options options = {.is_overwriting = job->order->is_overwriting};
+    struct copy_options options = {.is_overwriting = job->order->is_overwriting,
+                                   .is_release = job->order->is_release};
     struct restore_point_state state = {.catalog = NULL};
     char name[RESTORE_POINT_NAME_MAX];
     struct backup_store *store = NULL;
@@ -259,8 +254,7 @@ static const char *cut_tag(char *pattern)
 
 int backup_import(const struct cli_args *args, const struct import_order *order, const char *backup)
 {
-    struct job job = {
-        .args = args, .order = order, .fills_stages = order->is_release && !args->is_dry_run};
+    struct job job = {.args = args, .order = order};
     char *pattern = memory_string(order->only.items[0]);
     const char *tag = cut_tag(pattern);
     const struct cli_list only = {.items = {pattern}, .n = 1};
@@ -268,11 +262,7 @@ int backup_import(const struct cli_args *args, const struct import_order *order,
     enum error error = names_read(&order->map, &only, order->into, &job.names, &why);
     int code;
 
-    /* Every stage has images whose tags have moved on. */
-    job.names.is_tagged_only = order->is_tagged_only || order->is_release;
-    if (error == OK && job.fills_stages) {
-        error = release_begin(&job.names, &why);
-    }
+    job.names.is_tagged_only = order->is_tagged_only;
     (void)signal(SIGPIPE, SIG_IGN);
     code = error == OK ? copy_from(&job, backup, tag) : cli_fail(CLI_USAGE, "%s", why.text);
     free(pattern);

@@ -71,7 +71,7 @@ static int find_stages(const struct cli_client *client, struct cli_all_from *all
     if (!cli_is_pipeline_name(all->from) || (to != NULL && !cli_is_pipeline_name(to))) {
         return cli_fail(CLI_USAGE, "--all-from and --to must be stages: see caisson stage list");
     }
-    code = cli_pipeline_find(client, pipeline, all->from, all->pipeline);
+    code = cli_pipeline_find(client, pipeline, all->from, to, CLI_STAGE_CHANGE, all->pipeline);
     snprintf(all->to, sizeof all->to, "%.*s", PIPELINE_NAME_MAX, to != NULL ? to : "");
     return code != CLI_OK || to != NULL ? code : find_next_stage(client, all);
 }

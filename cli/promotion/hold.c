@@ -219,7 +219,8 @@ static int run_create(const struct cli_args *args)
 static int run_freeze(const struct cli_args *args)
 {
     char pipeline[CLI_NAME_MAX];
-    int code = cli_pipeline_find(args->client, given.pipeline, args->items[0], pipeline);
+    int code = cli_pipeline_find(args->client, given.pipeline, args->items[0], NULL,
+                                 CLI_STAGE_CHANGE, pipeline);
 
     return code != CLI_OK ? code : freeze(args, args->items[0], pipeline);
 }
@@ -747,7 +748,8 @@ static int unfreeze(const struct cli_args *args, const json_t *holds)
     char pipeline[CLI_NAME_MAX];
     json_t *matches, *hold;
     size_t i;
-    int code = cli_pipeline_find(args->client, given.pipeline, stage, pipeline);
+    int code =
+        cli_pipeline_find(args->client, given.pipeline, stage, NULL, CLI_STAGE_CHANGE, pipeline);
 
     if (code != CLI_OK) {
         return code;

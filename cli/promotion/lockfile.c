@@ -51,9 +51,9 @@ static int read_request(const struct cli_args *args, struct lock_request *reques
         return cli_fail(CLI_USAGE, "specify either --revision or --at, not both");
     }
     code = cli_instant_query(given.revision, given.at, request->instant);
-    return code != CLI_OK
-               ? code
-               : cli_pipeline_find(args->client, given.pipeline, request->stage, request->pipeline);
+    return code != CLI_OK ? code
+                          : cli_pipeline_find(args->client, given.pipeline, request->stage, NULL,
+                                              CLI_STAGE_READ, request->pipeline);
 }
 
 /* Get the lockfile as of this log index (0: the latest). After CLI_OK the caller releases the

@@ -164,8 +164,8 @@ static int add_candidate(struct request *request)
 {
     const json_t *from, *images, *image;
     size_t i;
-    int code =
-        cli_pipeline_find(request->client, request->pipeline, request->to, request->found_pipeline);
+    int code = cli_pipeline_find(request->client, request->pipeline, request->to, NULL,
+                                 CLI_STAGE_CHANGE, request->found_pipeline);
 
     request->pipeline = request->found_pipeline;
     code = code != CLI_OK ? code

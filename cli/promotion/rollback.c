@@ -462,10 +462,11 @@ static int find_stage(const struct cli_args *args, struct rollback_request *requ
     struct cli_image *image = &request->image;
 
     if (cli_is_pipeline_name(request->stage)) {
-        return given.repository != NULL ? cli_pipeline_of(args->client, given.pipeline,
-                                                          given.repository, request->pipeline, NULL)
-                                        : cli_pipeline_find(args->client, given.pipeline,
-                                                            request->stage, request->pipeline);
+        return given.repository != NULL
+                   ? cli_pipeline_of(args->client, given.pipeline, given.repository,
+                                     request->pipeline, NULL)
+                   : cli_pipeline_find(args->client, given.pipeline, request->stage, NULL,
+                                       CLI_STAGE_CHANGE, request->pipeline);
     }
     if (given.repository != NULL) {
         return cli_fail(CLI_USAGE,

@@ -121,7 +121,7 @@ static int find_pipelines(const struct cli_client *client, const char *stage, co
     if (!needs_one) {
         return cli_pipelines_find(client, given.pipeline, stage, other, names);
     }
-    code = cli_pipeline_find(client, given.pipeline, stage, pipeline);
+    code = cli_pipeline_find(client, given.pipeline, stage, other, CLI_STAGE_READ, pipeline);
     *names = code == CLI_OK ? json_pack("[s]", pipeline) : NULL;
     return code;
 }

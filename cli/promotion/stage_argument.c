@@ -1,12 +1,14 @@
 #include "cli/promotion/stage_argument.h"
 
 #include "base/bytes.h"
+#include "base/json.h"
 #include "base/text/instant.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
+#include "node/api/promotion/standing.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "store/catalog/name.h"
@@ -67,23 +69,8 @@ static int add_name(const char *name, json_t *names)
     return code;
 }
 
-static int add_names(const struct cli_client *client, const char *stage, const char *other,
-                     json_t *names)
+static int fail_without(const char *stage, const char *other)
 {
-    json_t *answer, *one;
-    int code = get_pipelines(client, &answer);
-    size_t i;
-
-    json_array_foreach(json_object_get(answer, "pipelines"), i, one)
-    {
-        if (code == CLI_OK && has_stage(one, stage) && has_stage(one, other)) {
-            code = add_name(cli_text(one, "name"), names);
-        }
-    }
-    json_decref(answer);
-    if (code != CLI_OK || json_array_size(names) > 0) {
-        return code;
-    }
     if (other != NULL) {
         return cli_fail(CLI_FAILED,
                         "no pipeline has the stages \"%s\" and \"%s\": see caisson stage list",
@@ -97,6 +84,93 @@ static int add_names(const struct cli_client *client, const char *stage, const c
         CLI_FAILED,
         "there is no pipeline for your repositories: an administrator can create one with "
         "caisson apply -f FILE");
+}
+
+/* *out gets the pipelines that have both stages, and is at least one after CLI_OK. The caller owns
+ * it in any case. */
+static int get_choices(const struct cli_client *client, const char *stage, const char *other,
+                       json_t **out)
+{
+    json_t *answer, *one;
+    int code = get_pipelines(client, &answer);
+    size_t i;
+
+    *out = json_array();
+    json_array_foreach(json_object_get(answer, "pipelines"), i, one)
+    {
+        if (has_stage(one, stage) && has_stage(one, other)) {
+            json_array_append(*out, one);
+        }
+    }
+    json_decref(answer);
+    return code != CLI_OK || json_array_size(*out) > 0 ? code : fail_without(stage, other);
+}
+
+/* stage: NULL asks for the highest in any. */
+static unsigned standing_in(const json_t *pipeline, const char *stage)
+{
+    unsigned best = STANDING_NONE;
+    const char *name;
+    json_t *value;
+
+    json_object_foreach(json_object_get(pipeline, "standing"), name, value)
+    {
+        for (unsigned i = best; i < STANDINGS && (stage == NULL || strcmp(name, stage) == 0); i++) {
+            best = bytes_equal_string(json_bytes(value), standing_names[i]) ? i : best;
+        }
+    }
+    return best;
+}
+
+typedef unsigned (*pipeline_rank)(const json_t *pipeline, const char *stage);
+
+static unsigned rank_for_list(const json_t *pipeline, const char *)
+{
+    return standing_in(pipeline, NULL) > STANDING_GUEST;
+}
+
+static unsigned rank_for_change(const json_t *pipeline, const char *stage)
+{
+    return standing_in(pipeline, NULL) * STANDINGS + standing_in(pipeline, stage);
+}
+
+static unsigned rank_for_read(const json_t *pipeline, const char *stage)
+{
+    return standing_in(pipeline, stage) == STANDING_NONE ? 0 : rank_for_change(pipeline, stage);
+}
+
+/* Add the names of the choices that have the highest rank. */
+static int add_best(const json_t *choices, pipeline_rank rank, const char *stage, json_t *names)
+{
+    unsigned best = 0;
+    int code = CLI_OK;
+
+    for (size_t i = 0; i < json_array_size(choices) && code == CLI_OK; i++) {
+        const json_t *pipeline = json_array_get(choices, i);
+        unsigned own = rank(pipeline, stage);
+
+        if (own > best) {
+            json_array_clear(names);
+            best = own;
+        }
+        code = own == best ? add_name(cli_text(pipeline, "name"), names) : CLI_OK;
+    }
+    return code;
+}
+
+static int add_names(const struct cli_client *client, const char *stage, const char *other,
+                     json_t *names)
+{
+    json_t *choices;
+    int code = get_choices(client, stage, other, &choices);
+
+    code = code != CLI_OK ? code : add_best(choices, rank_for_list, stage, names);
+    if (code == CLI_OK && json_array_size(names) < json_array_size(choices)) {
+        cli_note("pipelines in which you have no rights of your own are left out: to see one, "
+                 "specify it with --pipeline");
+    }
+    json_decref(choices);
+    return code;
 }
 
 int cli_pipelines_find(const struct cli_client *client, const char *named, const char *stage,
@@ -114,12 +188,20 @@ int cli_pipelines_find(const struct cli_client *client, const char *named, const
 }
 
 int cli_pipeline_find(const struct cli_client *client, const char *named, const char *stage,
-                      char pipeline[CLI_NAME_MAX])
+                      const char *other, enum cli_stage_use use, char pipeline[CLI_NAME_MAX])
 {
-    json_t *names;
-    int code = cli_pipelines_find(client, named, stage, NULL, &names);
+    pipeline_rank rank = use == CLI_STAGE_READ ? rank_for_read : rank_for_change;
+    json_t *choices, *names;
+    int code;
 
+    if (named != NULL) {
+        return take_name(named, pipeline);
+    }
+    names = json_array();
+    code = get_choices(client, stage, other, &choices);
+    code = code != CLI_OK ? code : add_best(choices, rank, stage, names);
     code = code != CLI_OK ? code : take_only(names, "--pipeline", pipeline);
+    json_decref(choices);
     json_decref(names);
     return code;
 }

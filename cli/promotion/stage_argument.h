@@ -16,13 +16,22 @@ struct cli_client;
 
 constexpr int CLI_NAME_MAX = PIPELINE_NAME_MAX + 1;
 
-/* The pipeline that was named, or else all that have both stages, each of which may be NULL. *names
- * is a list of at least one valid name, which the caller owns. It is NULL after a failure. */
+/* The pipeline that was named, or else all that have both stages, each of which may be NULL. Those
+ * in which the caller is only a guest (node/api/promotion/standing.h) are left out with a note, if
+ * there are others. *names is a list of at least one valid name, which the caller owns. It is NULL
+ * after a failure. */
 [[nodiscard]] int cli_pipelines_find(const struct cli_client *client, const char *named,
                                      const char *stage, const char *other, json_t **names);
-/* The pipeline that was named, or else the one that has the stage (NULL: the only one). */
+
+/* What a command does with a stage. One that reads it has no use for a pipeline in whose stage the
+ * caller has no right. One that changes it may rely on a right in another stage. */
+enum cli_stage_use { CLI_STAGE_READ, CLI_STAGE_CHANGE };
+
+/* The pipeline that was named, or else the one with both stages in which the caller has the highest
+ * standing. Each stage may be NULL. */
 [[nodiscard]] int cli_pipeline_find(const struct cli_client *client, const char *named,
-                                    const char *stage, char pipeline[CLI_NAME_MAX]);
+                                    const char *stage, const char *other, enum cli_stage_use use,
+                                    char pipeline[CLI_NAME_MAX]);
 /* The pipeline that was named, or else the one that has the repository. to: NULL, or gets the stage
  * that follows the repository's. */
 [[nodiscard]] int cli_pipeline_of(const struct cli_client *client, const char *named,

@@ -273,7 +273,8 @@ static int run_report(const struct cli_args *args)
     int code = check_report_options();
 
     if (code == CLI_OK) {
-        code = cli_pipeline_find(args->client, given.pipeline, args->items[0], pipeline);
+        code = cli_pipeline_find(args->client, given.pipeline, args->items[0], NULL, CLI_STAGE_READ,
+                                 pipeline);
     }
     if (code != CLI_OK) {
         return code;

@@ -12,12 +12,14 @@
 #include "base/digest.h"
 #include "base/digest_set.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "cli/progress.h"
 #include "cli/transfer/image_copy.h"
 #include "cli/transfer/plan_images.h"
+#include "cli/transfer/release.h"
+#include "cli/transfer/target_check.h"
 #include "cli/transfer/thread_pool.h"
-#include "promotion/record/attachment.h"
 #include "store/catalog/name.h"
 
 #include <stdatomic.h>
@@ -54,6 +56,7 @@ struct image_job {
     const struct plan_repository *repository;
     struct plan_tag *tag;
     struct image_order order;
+    json_t *content; /* In a dry run for a stage: all that would enter it. Otherwise NULL. */
 };
 
 /* --- both sides of a tag ---------------------------------------------------------------------- */
@@ -80,8 +83,7 @@ static enum error find_here(const struct image_job *job, const char *reference, 
                             struct reason *why)
 {
     struct target_image here;
-    enum error error =
-        target_find(job->options->target, job->repository->target, reference, &here, why);
+    enum error error = target_find(job->options->target, job->order.target, reference, &here, why);
 
     job->tag->here = here.digest;
     *is_whole = here.is_whole;
@@ -135,37 +137,25 @@ static enum error judge_conflict(struct image_job *job, struct reason *why)
                 "the tag was pushed to this cluster during the import, so it was kept");
 }
 
-/* Called for a tag that differs in a stage that only promotions can change. Attachments of an image
- * that no longer exists are never copied there. */
-static enum error judge_filled(const struct image_job *job, struct reason *why)
-{
-    const char *name = job->repository->target;
-    struct digest subject, found;
-    char text[DIGEST_TEXT_MAX];
-
-    if (attachment_subject(bytes_of_string(job->tag->name), &subject)) {
-        digest_format(&subject, text);
-        if (target_resolve(job->options->target, name, text, &found, why) == ERROR_NOT_FOUND) {
-            job->tag->state = PLAN_GONE;
-            return fail(why, ERROR_NOT_FOUND, "it is attached to an image that the stage lacks");
-        }
-    }
-    return fail(why, ERROR_DENIED,
-                "%s already has images: --as-release can fill it only once, and then it accepts "
-                "only promotions. Import into the pipeline's first stage with --map, and promote "
-                "from there",
-                name);
-}
-
 /* --- images ----------------------------------------------------------------------------------- */
 
+static void begin_order(struct image_job *job, const char *target)
+{
+    job->order = (struct image_order){.source = job->repository->source,
+                                      .target = target,
+                                      .digest = job->tag->there,
+                                      .pushed_ms = job->tag->pushed_ms,
+                                      .parts = job->owner->wants_parts ? &job->owner->parts : NULL,
+                                      .refuses_sparse = target_pretends(job->options->target) &&
+                                                        !job->repository->allows_sparse,
+                                      .content = job->content};
+}
+
+/* In a temporary repository, the tag replaces only the copy of an earlier run. */
 static enum error move_tag(struct image_job *job, struct reason *why)
 {
-    enum error error = may_replace(job, why);
+    enum error error = job->tag->is_staged ? OK : may_replace(job, why);
 
-    if (error == OK && job->repository->is_filled) {
-        return judge_filled(job, why);
-    }
     if (error == OK) {
         job->order.tag = job->tag->name;
         job->order.expect = job->options->is_overwriting ? NULL : &job->tag->here;
@@ -175,23 +165,102 @@ static enum error move_tag(struct image_job *job, struct reason *why)
     return error;
 }
 
-static void begin_order(struct image_job *job)
-{
-    job->order = (struct image_order){.source = job->repository->source,
-                                      .target = job->repository->target,
-                                      .digest = job->tag->there,
-                                      .pushed_ms = job->tag->pushed_ms,
-                                      .parts = job->owner->wants_parts ? &job->owner->parts : NULL};
-}
-
 /* An archive can contain an index that lacks some of its platforms. If the tag in Caisson already
- * points to that original index, the import leaves the tag unchanged. */
-static enum error copy_tag(struct image_job *job, struct reason *why)
+ * points to the substitute for that index, the import leaves the tag unchanged. */
+static enum error send_image(struct image_job *job, const char *target, struct reason *why)
 {
     struct image_copier *copier = job->owner->round->copier;
     struct plan_tag *tag = job->tag;
-    struct digest there = {};
     bool is_whole = false;
+    enum error error;
+
+    begin_order(job, target);
+    if (tag->name == NULL) {
+        return image_copy(copier, &job->order, why);
+    }
+    error = find_here(job, tag->name, &is_whole, why);
+    if (error == OK && is_whole && image_copy_is_substitute(copier, &job->order, &tag->here)) {
+        return image_copy_news(copier, &job->order, why);
+    }
+    return error != OK                              ? error
+           : !digest_equal(&tag->there, &tag->here) ? move_tag(job, why)
+           : is_whole                               ? image_copy_news(copier, &job->order, why)
+                                                    : image_copy(copier, &job->order, why);
+}
+
+/* Sets is_staged if the stage lacks the image, its tag, or one of its attachments. */
+static enum error compare_with_stage(struct image_job *job, struct reason *why)
+{
+    struct image_copier *copier = job->owner->round->copier;
+    struct plan_tag *tag = job->tag;
+    char text[DIGEST_TEXT_MAX];
+    struct digest found;
+    bool is_whole = false;
+    enum error error;
+
+    tag->is_staged = false;
+    begin_order(job, job->repository->target);
+    digest_format(&tag->there, text);
+    error = find_here(job, tag->name != NULL ? tag->name : text, &is_whole, why);
+    if (error != OK) {
+        return error;
+    }
+    if (!digest_equal(&tag->there, &tag->here) &&
+        !image_copy_is_substitute(copier, &job->order, &tag->here)) {
+        error = tag->name != NULL ? may_replace(job, why) : find_there(job, text, &found, why);
+        tag->is_staged = error == OK;
+        return error;
+    }
+    job->order.only_compares = true;
+    error = image_copy_news(copier, &job->order, why);
+    /* Copying brings lost layers back, but an image with foreign layers is never whole. */
+    tag->is_staged = job->order.has_changed || (!is_whole && job->repository->refusal == NULL);
+    job->order.has_changed = false;
+    return error;
+}
+
+/* Ask what the pushes of a real run would have shown. The tags for a stage are judged together, by
+ * release_finish(). */
+static enum error foresee(const struct image_job *job, struct reason *why)
+{
+    const struct plan_tag *tag = job->tag;
+    struct target_question question = {.repository = job->repository->target,
+                                       .as_release = tag->is_staged};
+    enum error error;
+
+    question.digests = json_pack("[o]", json_of_digest(&tag->there));
+    json_array_extend(question.digests, job->content);
+    if (tag->name != NULL && !tag->is_staged) {
+        question.tags = json_pack("{s:o}", tag->name, json_of_digest(&tag->there));
+    }
+    error = target_check_passes(job->options->target, &question, why);
+    json_decref(question.tags);
+    json_decref(question.digests);
+    return error == ERROR_NOT_FOUND ? ERROR_DENIED : error; /* It is not about the image. */
+}
+
+static enum error deliver(struct image_job *job, struct reason *why)
+{
+    const struct plan_repository *repository = job->repository;
+    enum error error = OK;
+
+    if (repository->staging != NULL) {
+        error = compare_with_stage(job, why);
+        if (error != OK || !job->tag->is_staged || repository->refusal != NULL) {
+            return error;
+        }
+    }
+    error = send_image(job, job->tag->is_staged ? repository->staging : repository->target, why);
+    return error == OK && target_pretends(job->options->target) &&
+                   (job->order.has_changed || job->tag->is_staged)
+               ? foresee(job, why)
+               : error;
+}
+
+static enum error copy_tag(struct image_job *job, struct reason *why)
+{
+    struct plan_tag *tag = job->tag;
+    struct digest there = {};
     enum error error;
 
     /* "../" in a tag would change the URL's path. */
@@ -210,48 +279,15 @@ static enum error copy_tag(struct image_job *job, struct reason *why)
         tag->pushed_ms = 0;
     }
     tag->there = there;
-    begin_order(job);
-    error = find_here(job, tag->name, &is_whole, why);
-    if (error == OK && is_whole && image_copy_is_substitute(copier, &job->order, &tag->here)) {
-        return image_copy_news(copier, &job->order, why);
-    }
-    return error != OK                              ? error
-           : !digest_equal(&tag->there, &tag->here) ? move_tag(job, why)
-           : is_whole                               ? image_copy_news(copier, &job->order, why)
-                                                    : image_copy(copier, &job->order, why);
-}
-
-/* Only tagged images enter a stage. OK if it has this one already; ERROR_NOT_FOUND if the source
- * lacks it, too. */
-static enum error judge_untagged_release(struct image_job *job, struct reason *why)
-{
-    char text[DIGEST_TEXT_MAX];
-    struct digest there;
-    bool is_whole;
-    enum error error;
-
-    digest_format(&job->tag->there, text);
-    error = find_here(job, text, &is_whole, why);
-    if (error != OK || (is_whole && job->repository->is_filled)) {
-        return error;
-    }
-    error = find_there(job, text, &there, why);
-    return error != OK ? error
-                       : fail(why, ERROR_DENIED,
-                              "a stage accepts only tagged images: tag it at the source, or skip "
-                              "it (--tagged-only)");
+    return deliver(job, why);
 }
 
 static enum error copy_untagged(struct image_job *job, struct reason *why)
 {
-    struct round *round = job->owner->round;
-    enum error error;
+    enum error error = deliver(job, why);
 
-    begin_order(job);
-    error = round->plan->names->is_for_stage ? judge_untagged_release(job, why)
-                                             : image_copy(round->copier, &job->order, why);
     if (error == ERROR_NOT_FOUND && !job->tag->is_named) {
-        job->tag->state = PLAN_GONE;
+        job->tag->state = job->tag->is_left_over ? PLAN_PART : PLAN_GONE;
         return fail(why, error, "the source lists this image, but does not have it");
     }
     return error;
@@ -263,7 +299,8 @@ static void note_arrival(struct image_job *job)
     bool is_substituted = job->order.substitute.algorithm != 0;
 
     tag->here = is_substituted ? job->order.substitute : tag->there;
-    tag->state = job->order.has_changed || tag->was_copied ? PLAN_COPIED : PLAN_SAME;
+    tag->state = job->order.has_changed || tag->was_copied || tag->is_staged ? PLAN_COPIED
+                                                                             : PLAN_SAME;
     if (is_substituted && tag->name == NULL) { /* Its only name is a digest that is not here. */
         tag->state = PLAN_FAILED;
     }
@@ -319,11 +356,15 @@ static void run_image(struct thread_pool_job *job)
                               .tag = queued->tag};
 
     free(queued);
+    if (owner->repository->staging != NULL && target_pretends(image.options->target)) {
+        image.content = json_array();
+    }
     if (image_copier_status(owner->round->copier, NULL) == OK) {
         copy_image(&image);
     } else {
         image.tag->why = memory_string("skipped after earlier failures");
     }
+    json_decref(image.content);
     if (atomic_fetch_sub(&owner->n_running, 1) == 1) {
         take_steps(owner);
     }
@@ -369,6 +410,24 @@ static void take_steps(struct repository_job *self)
     }
 }
 
+/* Learn how the cluster treats the repository. Plain pushes can do without the answer. */
+static enum error ask_cluster(const struct copy_options *options,
+                              struct plan_repository *repository, struct reason *why)
+{
+    const struct target_question question = {repository->target, options->is_release};
+    struct target_verdict verdict;
+    enum error error = target_check(options->target, &question, &verdict, why);
+
+    if (error != OK) {
+        return error == ERROR_UNAVAILABLE || options->is_release ? error : OK;
+    }
+    repository->allows_sparse = verdict.allows_sparse;
+    if (verdict.untagged_limit[0] != '\0') {
+        repository->untagged_limit = memory_string(verdict.untagged_limit);
+    }
+    return verdict.is_release ? release_begin(repository, &verdict, why) : OK;
+}
+
 static void run_repository(struct thread_pool_job *job)
 {
     struct repository_job *self = container_of(job, struct repository_job, job);
@@ -379,8 +438,10 @@ static void run_repository(struct thread_pool_job *job)
     struct reason why = {"skipped after earlier failures"};
     enum error error = image_copier_status(round->copier, NULL);
 
+    error = error != OK ? error : ask_cluster(round->options, repository, &why);
     if (error == OK) {
-        error = plan_images_list(round->options->source, round->plan->names, repository, &why);
+        error = plan_images_list(round->options->source, target_endpoint(round->options->target),
+                                 round->plan->names, repository, &why);
     }
     if (error != OK) {
         repository->why = memory_string(why.text);

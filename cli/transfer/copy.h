@@ -17,6 +17,7 @@ struct copy_options {
     struct target *target;
     struct import_history *history; /* NULL: only images that the source has now may be replaced. */
     bool is_overwriting;            /* Also replace images that the source never had. */
+    bool is_release; /* Prepare the images of promotion-only stages for release_finish(). */
 };
 
 struct copy_result {

@@ -43,6 +43,7 @@ struct image {
     struct digest_set seen; /* Visited manifests: lists of referrers may be circular. */
     /* The levels from the outermost index that the cluster lacks down to the current manifest. */
     unsigned new_levels;
+    size_t n_gaps; /* Manifests that the source names, but does not have. */
     /* While its blobs are copied, the copier's lock guards these, and order->has_changed. */
     enum error error;
     struct reason why;
@@ -113,6 +114,13 @@ static void note_lack(struct image *image, const char *what, const struct digest
     digest_format(digest, text);
     snprintf(lacks->text + size, sizeof lacks->text - size, "%s %s %.19s",
              size == 0 ? "the source does not have" : ",", what, text);
+}
+
+static void note_content(struct image *image, const struct digest *digest)
+{
+    if (image->order->content != NULL) {
+        json_array_append_new(image->order->content, json_of_digest(digest));
+    }
 }
 
 /* --- blobs ------------------------------------------------------------------------------------ */
@@ -239,6 +247,7 @@ static enum error copy_blobs(struct image *image, const struct manifest *manifes
             note_lack(image, "the foreign layer", &reference->digest);
             continue;
         }
+        note_content(image, &reference->digest);
         job = memory_zero(sizeof *job);
         job->job.run = run_blob;
         job->image = image;
@@ -317,6 +326,7 @@ static enum error copy_part(struct image *image, const struct digest *digest, co
     } else if (error == ERROR_NOT_FOUND) {
         /* The cluster decides whether it takes an index without a platform. */
         note_lack(image, what, digest);
+        image->n_gaps++;
         error = OK;
     } else if (depth < 2) { /* A longer path would push the cause out of the sentence. */
         char text[DIGEST_TEXT_MAX];
@@ -352,6 +362,7 @@ static enum error copy_referrers(struct image *image, const struct digest *subje
     struct source *source = image->copier->source;
     bool had_changed = image->order->has_changed;
     unsigned new_levels = image->new_levels;
+    size_t n_gaps = image->n_gaps;
     struct digests digests = {};
     enum error error;
 
@@ -370,7 +381,10 @@ static enum error copy_referrers(struct image *image, const struct digest *subje
         error = copy_part(image, &digests.items[i], "the attachment", depth, why);
     }
     image->new_levels = new_levels;
-    image->order->has_changed = had_changed; /* A new signature leaves the image the same. */
+    image->n_gaps = n_gaps;
+    if (!image->order->only_compares) { /* A new signature leaves the image the same. */
+        image->order->has_changed = had_changed;
+    }
     free(digests.items);
     return error;
 }
@@ -413,6 +427,7 @@ static enum error copy_news(struct image *image, const struct digest *digest, un
 static enum error copy_content(struct image *image, const struct manifest *manifest, unsigned depth,
                                struct reason *why)
 {
+    size_t n_gaps = image->n_gaps;
     enum error error = OK;
 
     for (size_t i = 0; i < manifest->n_references && error == OK; i++) {
@@ -424,6 +439,9 @@ static enum error copy_content(struct image *image, const struct manifest *manif
                      child->platform[0] != '\0' ? "platform " : "part", child->platform);
             error = copy_part(image, &child->digest, what, depth, why);
         }
+    }
+    if (error == OK && image->n_gaps > n_gaps && image->order->refuses_sparse) {
+        return fail(why, ERROR_INVALID, "the cluster would refuse an index without all its parts");
     }
     return error == OK ? copy_blobs(image, manifest, why) : error;
 }
@@ -533,7 +551,12 @@ static enum error copy_manifest(struct image *image, const struct digest *digest
     if (error == OK && here.is_whole && tag == NULL) {
         return copy_news(image, digest, depth, why);
     }
+    if (error == OK && order->only_compares) {
+        order->has_changed = order->has_changed || here.digest.algorithm == 0;
+        return OK;
+    }
     if (error == OK) {
+        note_content(image, digest);
         error = fetch(image, text, &body, &manifest, why);
     }
     if (error == OK) {

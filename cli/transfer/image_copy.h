@@ -8,6 +8,7 @@
 #include "cli/transfer/target.h"
 #include "cli/transfer/thread_pool.h"
 
+#include <jansson.h>
 #include <stdint.h>
 
 /* Copies one image from a source into the cluster: its platforms, its blobs, then its manifest,
@@ -39,6 +40,10 @@ struct image_order {
     /* Gets the platforms and referrers that are in the cluster now. The copier locks it. NULL: they
      * are of no interest. */
     struct digest_set *parts;
+    bool only_compares; /* For image_copy_news(): set has_changed instead of copying anything. */
+    /* For dry runs, which send nothing that the cluster could refuse. */
+    bool refuses_sparse; /* Fail an index that lacks platforms. */
+    json_t *content;     /* Gets the digests of the manifests and blobs to copy. May be NULL. */
     /* Results. */
     bool has_changed;         /* The cluster lacked the image, or some of its content. */
     struct reason lacks;      /* Parts that the source names, but does not have; "": none. */

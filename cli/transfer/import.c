@@ -73,6 +73,29 @@ static enum error open_source(struct import *import, struct reason *why)
                : error;
 }
 
+/* The time limit also applies to images whose tag a later import moves. */
+static void remark_on_limit(struct plan *plan)
+{
+    const struct plan_repository *first = NULL;
+    struct reason why;
+    size_t n = 0;
+
+    for (size_t i = plan->n; i-- > 0;) {
+        if (plan->items[i].untagged_limit != NULL) {
+            first = &plan->items[i];
+            n++;
+        }
+    }
+    if (first != NULL) {
+        reason_set(&why,
+                   "in %.150s%s, the cluster deletes an untagged image that nobody has pulled for "
+                   "%s. To keep all digests, run caisson gc update --untagged forever "
+                   "--repositories PATTERN",
+                   first->target, n > 1 ? " and other repositories" : "", first->untagged_limit);
+        plan_remark(plan, NULL, why.text, false);
+    }
+}
+
 /* Say what the plan's images do not show. is_moving: the last round still found news. */
 static void add_remarks(const struct import *import, struct plan *plan, bool is_moving)
 {
@@ -93,6 +116,7 @@ static void add_remarks(const struct import *import, struct plan *plan, bool is_
                     "the source is still receiving pushes: make it read-only, and import again",
                     false);
     }
+    remark_on_limit(plan);
     plan_check_found(plan);
 }
 
@@ -146,11 +170,6 @@ int import_confirm(const struct cli_args *args, const struct copy_options *optio
                                                   n, cli_plural((int64_t)n)));
 }
 
-static bool fills_stages(const struct import *import)
-{
-    return import->order.is_release && !import->args->is_dry_run;
-}
-
 /* *total: of all rounds. *plan: of the last round, also after an error. */
 static enum error run_rounds(struct import *import, const struct copy_options *options,
                              struct plan *plan, struct copy_result *total, struct reason *why)
@@ -163,11 +182,7 @@ static enum error run_rounds(struct import *import, const struct copy_options *o
         struct plan next;
 
         error = plan_imports(import->source, &import->names, &next, why);
-        if (error == OK && fills_stages(import)) {
-            error = release_find_filled(options->target, &next, why);
-        }
         if (error != OK) {
-            plan_release(&next);
             break;
         }
         error = copy_plan(options, &next, i > 0 ? plan : NULL, &result, why);
@@ -207,8 +222,10 @@ static int copy_all(struct import *import, const struct copy_options *options)
 
     target_pretend(options->target, total.is_dry_run);
     error = run_rounds(import, options, &plan, &total, &why);
-    if (error == OK && fills_stages(import)) {
+    if (error == OK) {
         release_finish(client, options->target, &plan);
+    } else {
+        release_abandon(&plan);
     }
     if (!total.is_dry_run) {
         record_transfer(client, "import", import->source->name, &plan);
@@ -232,7 +249,8 @@ static int copy_all(struct import *import, const struct copy_options *options)
 static int check_and_copy(struct import *import)
 {
     struct copy_options options = {.source = import->source,
-                                   .is_overwriting = import->order.is_overwriting};
+                                   .is_overwriting = import->order.is_overwriting,
+                                   .is_release = import->order.is_release};
     struct reason why = {""};
     enum error error = target_open(import->args->client, &options.target, &why);
     int code;
@@ -270,7 +288,7 @@ static enum error read_names(struct import *import, struct reason *why)
                                   &import->names, why);
 
     import->names.is_tagged_only = import->order.is_tagged_only;
-    return error == OK && fills_stages(import) ? release_begin(&import->names, why) : error;
+    return error;
 }
 
 static int read_pinned(struct import *import)

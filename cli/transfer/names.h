@@ -25,7 +25,6 @@ struct names {
     const char *repository; /* The only one, so that the source need not list any; NULL: none. */
     struct pinned pinned;   /* To be copied besides the others. */
     bool is_tagged_only;    /* Untagged images are copied only if they are named. */
-    bool is_for_stage;      /* Untagged images cannot come along. */
 };
 
 /* map: texts FROM=TO, with at most one '*' or '**' on each side; only: patterns of source names,

@@ -21,6 +21,7 @@ constexpr size_t ROW_MAX = 1 << 20;
 struct counts {
     size_t tags[PLAN_STATES], untagged[PLAN_STATES];
     size_t n_failed; /* Also repositories. */
+    size_t n_waiting;
 };
 
 static struct counts count(const struct plan *plan)
@@ -29,7 +30,7 @@ static struct counts count(const struct plan *plan)
 
     for (size_t i = 0; i < plan->n; i++) {
         const struct plan_repository *repository = &plan->items[i];
-        size_t n_failed = counts.tags[PLAN_FAILED];
+        size_t n_failed = counts.tags[PLAN_FAILED] + counts.untagged[PLAN_FAILED];
 
         for (size_t j = 0; j < repository->n_tags; j++) {
             counts.tags[repository->tags[j].state]++;
@@ -37,14 +38,15 @@ static struct counts count(const struct plan *plan)
         for (size_t j = 0; j < repository->n_untagged; j++) {
             counts.untagged[repository->untagged[j].state]++;
         }
-        /* A repository's failure counts only if none of its tags shows it. */
+        /* A repository's failure counts only if none of its images shows it. */
         counts.n_failed += repository->why != NULL && !repository->is_waiting &&
-                           counts.tags[PLAN_FAILED] == n_failed;
+                           counts.tags[PLAN_FAILED] + counts.untagged[PLAN_FAILED] == n_failed;
     }
     for (size_t i = 0; i < plan->n_remarks; i++) {
         counts.n_failed += plan->remarks[i].is_failure;
     }
     counts.n_failed += counts.tags[PLAN_FAILED] + counts.untagged[PLAN_FAILED];
+    counts.n_waiting = counts.tags[PLAN_WAITING] + counts.untagged[PLAN_WAITING];
     return counts;
 }
 
@@ -224,7 +226,7 @@ static void print_json(FILE *out, const struct plan *plan, const char *source,
             "  %s,\n  \"copied\": %zu,\n  \"same\": %zu,\n  \"kept\": %zu,\n  \"failed\": %zu,\n"
             "  \"waiting\": %zu,\n  \"bytes\": %" PRIu64 "\n}\n",
             buffer_string(&rows.row), counts->tags[PLAN_COPIED], counts->tags[PLAN_SAME],
-            counts->tags[PLAN_KEPT], counts->n_failed, counts->tags[PLAN_WAITING], result->bytes);
+            counts->tags[PLAN_KEPT], counts->n_failed, counts->n_waiting, result->bytes);
     buffer_release(&rows.row);
 }
 
@@ -342,10 +344,10 @@ static void print_text(const struct plan *plan, const char *source, const struct
         cli_line("Untagged images: %zu %s, %zu the same.", untagged[PLAN_COPIED], copied,
                  untagged[PLAN_SAME]);
     }
-    if (tags[PLAN_WAITING] > 0) {
-        cli_line("Waiting for approval: %zu tag%s. Afterwards, run the same command again: it "
+    if (counts->n_waiting > 0) {
+        cli_line("Waiting for approval: %zu image%s. Afterwards, run the same command again: it "
                  "removes the temporary copies.",
-                 tags[PLAN_WAITING], cli_plural((int64_t)tags[PLAN_WAITING]));
+                 counts->n_waiting, cli_plural((int64_t)counts->n_waiting));
     }
     if (result->is_dry_run) {
         cli_line("This was a dry run: nothing was changed.");
@@ -369,8 +371,8 @@ int outcome_print(const struct plan *plan, const char *source, const struct copy
         (void)fflush(stdout); /* What was left out comes last, also in a common log. */
         each_left_out(plan, print_left_out, NULL);
     }
-    return counts.n_failed > 0             ? CLI_FAILED
-           : counts.tags[PLAN_KEPT] > 0    ? CLI_CONFLICT
-           : counts.tags[PLAN_WAITING] > 0 ? CLI_WAITING
-                                           : CLI_OK;
+    return counts.n_failed > 0          ? CLI_FAILED
+           : counts.tags[PLAN_KEPT] > 0 ? CLI_CONFLICT
+           : counts.n_waiting > 0       ? CLI_WAITING
+                                        : CLI_OK;
 }

@@ -93,6 +93,9 @@ static void release_repository(struct plan_repository *repository)
     plan_release_images(repository);
     free(repository->source);
     free(repository->target);
+    free(repository->untagged_limit);
+    free(repository->staging);
+    free(repository->refusal);
     free(repository->why);
 }
 

@@ -36,6 +36,8 @@ struct plan_tag {
     enum plan_state state;
     bool is_named;      /* The user asked for just this one, so the source must have it. */
     bool was_copied;    /* In an earlier round; until it is compared, here is from then. */
+    bool is_left_over;  /* Only the temporary repository lists it, so the source may lack it. */
+    bool is_staged;     /* It has to pass through the temporary repository. */
     uint64_t pushed_ms; /* At the source; 0: unknown. */
     char *why;          /* What of it was left out, and why; NULL: nothing. */
 };
@@ -45,10 +47,15 @@ struct plan_repository {
     struct plan_tag *tags;     /* Sorted by name. */
     struct plan_tag *untagged; /* Sorted by digest. */
     size_t n_tags, n_untagged;
-    bool hides_untagged; /* The source cannot list them. */
-    bool is_filled;      /* --as-release: the stage has images already, so it is only compared. */
-    bool is_waiting;     /* --as-release: its images wait for approval, as why says. */
-    char *why; /* Why its images cannot be listed, or are not in the stage; otherwise NULL. */
+    bool hides_untagged;  /* The source cannot list them. */
+    bool allows_sparse;   /* The cluster takes an index that lacks platforms. */
+    char *untagged_limit; /* After which the cluster deletes untagged images; NULL: it does not. */
+    /* For a promotion-only stage (cli/transfer/release.h); otherwise NULL and false. */
+    char *staging; /* The temporary repository. */
+    char *refusal; /* Why the stage takes nothing now. */
+    bool needs_vote;
+    bool is_waiting; /* Its images wait for approval, as why says. */
+    char *why;       /* Why its images cannot be listed, or are not in the stage; otherwise NULL. */
 };
 
 /* About something else than an item of the plan. */

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/grow.h"
 #include "base/memory.h"
+#include "cli/transfer/registry_source.h"
 #include "promotion/record/attachment.h"
 
 #include <stdlib.h>
@@ -81,6 +82,7 @@ static void sort_untagged(struct filling *filling)
     }
     for (size_t i = 0; i < repository->n_untagged; i++) {
         if (n > 0 && by_digest(&all[n - 1], &all[i]) == 0) {
+            all[n - 1].is_left_over = all[n - 1].is_left_over && all[i].is_left_over;
             all[n - 1].is_named = all[n - 1].is_named || all[i].is_named;
             all[n - 1].pushed_ms = all[i].pushed_ms > all[n - 1].pushed_ms ? all[i].pushed_ms
                                                                            : all[n - 1].pushed_ms;
@@ -111,8 +113,36 @@ static void add_signed(struct filling *filling)
     }
 }
 
-static enum error list_images(struct source *source, const struct names *names,
-                              struct plan_repository *repository, struct reason *why)
+static bool note_tag(void *data, const char *)
+{
+    *(bool *)data = true;
+    return false;
+}
+
+static bool add_left_over(void *data, const struct source_image *image)
+{
+    add_untagged(data, &image->digest)->is_left_over = true;
+    return true;
+}
+
+/* An image whose tag moved while it waited for its stage is known only from there. */
+static enum error add_waiting(struct filling *filling, struct endpoint *cluster, struct reason *why)
+{
+    const char *staging = filling->repository->staging;
+    struct source *here = registry_source_on(cluster);
+    bool has_tag = false;
+    enum error error = here->kind->tags(here, staging, note_tag, &has_tag, why);
+
+    if (error == OK && has_tag) {
+        error = here->kind->images(here, staging, add_left_over, filling, why);
+    }
+    here->kind->close(here);
+    return error;
+}
+
+static enum error list_images(struct source *source, struct endpoint *cluster,
+                              const struct names *names, struct plan_repository *repository,
+                              struct reason *why)
 {
     struct filling filling = {.repository = repository,
                               .wants_untagged = !names->is_tagged_only &&
@@ -129,8 +159,11 @@ static enum error list_images(struct source *source, const struct names *names,
         repository->n_untagged = 0;
     }
     repository->hides_untagged = error == ERROR_UNSUPPORTED && filling.wants_untagged;
-    if (repository->hides_untagged && !names->is_for_stage) {
+    if (repository->hides_untagged) {
         add_signed(&filling);
+    }
+    if (repository->hides_untagged && repository->staging != NULL && repository->refusal == NULL) {
+        error = add_waiting(&filling, cluster, why);
     }
     sort_untagged(&filling);
     digest_set_release(&filling.tagged);
@@ -149,8 +182,9 @@ static void add_named_tag(void *data, const char *name)
     plan_add_tag(data, name)->is_named = true;
 }
 
-enum error plan_images_list(struct source *source, const struct names *names,
-                            struct plan_repository *repository, struct reason *why)
+enum error plan_images_list(struct source *source, struct endpoint *cluster,
+                            const struct names *names, struct plan_repository *repository,
+                            struct reason *why)
 {
     enum error error = plan_list_tags(source, repository, why);
     struct reason other = {""};
@@ -166,7 +200,7 @@ enum error plan_images_list(struct source *source, const struct names *names,
         tag->state = names_want_tag(names, repository->source, tag->name) ? PLAN_DUE
                                                                           : PLAN_UNCHOSEN;
     }
-    second = list_images(source, names, repository, error == OK ? why : &other);
+    second = list_images(source, cluster, names, repository, error == OK ? why : &other);
     return error != OK ? error : second;
 }
 
@@ -194,7 +228,9 @@ void plan_images_inherit(struct plan_repository *repository, struct plan_reposit
         struct plan_tag *image = &repository->untagged[i];
         const struct plan_tag *old = find_untagged(before, &image->there);
 
-        inherit(image, old);
+        /* A part enters a stage only with its image, whose tag may have moved since. */
+        inherit(image,
+                repository->staging != NULL && old != NULL && old->state == PLAN_PART ? NULL : old);
     }
     plan_release_images(before);
 }

@@ -10,10 +10,13 @@
 /* Which images of one repository an import copies. Whether an untagged manifest is an image of its
  * own, and whether an attachment belongs to a chosen image, shows only while others are copied. */
 
+struct endpoint;
+
 /* Fill in the chosen tags and untagged images, as PLAN_DUE. After an error, those that are known
- * are there all the same. */
-enum error plan_images_list(struct source *source, const struct names *names,
-                            struct plan_repository *repository, struct reason *why);
+ * are there all the same. cluster is asked for the images of repository->staging. */
+enum error plan_images_list(struct source *source, struct endpoint *cluster,
+                            const struct names *names, struct plan_repository *repository,
+                            struct reason *why);
 /* Take over what the previous round knows, and release its images. */
 void plan_images_inherit(struct plan_repository *repository, struct plan_repository *before);
 /* Does anything depend on the platforms and referrers of the images? */

@@ -6,190 +6,244 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "cli/cli.h"
+#include "cli/report.h"
 #include "cli/transfer/registry_source.h"
 #include "cli/transfer/source.h"
-#include "promotion/record/attachment.h"
+#include "promotion/changes/import.h"
 
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
-#define FIRST "caisson-import"
 constexpr unsigned TIMEOUT_MS = 300000;
 
-enum error release_begin(struct names *names, struct reason *why)
+enum error release_begin(struct plan_repository *repository, const struct target_verdict *verdict,
+                         struct reason *why)
 {
-    char into[NAME_MAX_SIZE + 1];
-    int size =
-        snprintf(into, sizeof into, FIRST "%s%s", names->into[0] != '\0' ? "/" : "", names->into);
+    char staging[NAME_MAX_SIZE + 1];
 
-    if (size < 0 || (size_t)size >= sizeof into) {
-        return fail(why, ERROR_INVALID, "--into is too long");
+    if (snprintf(staging, sizeof staging, "caisson-import/%s", repository->target) >=
+        (int)sizeof staging) {
+        return fail(why, ERROR_INVALID, "its name is too long for --as-release");
     }
-    memcpy(names->into, into, sizeof into);
-    names->is_for_stage = true;
+    repository->staging = memory_string(staging);
+    repository->needs_vote = verdict->needs_vote;
+    if (verdict->refusal.text[0] != '\0') {
+        repository->refusal = memory_string(verdict->refusal.text);
+    }
     return OK;
 }
 
-/* *out: a repository of the cluster with its tags; without tags if it does not exist. */
-static enum error list_here(struct target *target, const char *name, struct plan *out,
-                            struct reason *why)
+/* --- the images of a repository --------------------------------------------------------------- */
+
+static size_t count_images(const struct plan_repository *repository)
+{
+    return repository->n_tags + repository->n_untagged;
+}
+
+/* The tags come first. Returns NULL unless the image is to enter the stage. */
+static struct plan_tag *entering_at(const struct plan_repository *repository, size_t i)
+{
+    struct plan_tag *image = i < repository->n_tags ? &repository->tags[i]
+                                                    : &repository->untagged[i - repository->n_tags];
+
+    return image->is_staged && plan_is_here(image) ? image : NULL;
+}
+
+static bool has_entering(const struct plan_repository *repository)
+{
+    for (size_t i = 0; i < count_images(repository); i++) {
+        if (entering_at(repository, i) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Without one of its tags, an older release could lead the stage. */
+static bool lacks_tag(const struct plan_repository *repository)
+{
+    for (size_t i = 0; i < repository->n_tags; i++) {
+        if (repository->tags[i].state == PLAN_FAILED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Compare the stage with the images that were to enter it. Those that it lacks fail, or wait. */
+static void settle(struct target *target, struct plan_repository *repository, bool has_changed)
+{
+    for (size_t i = 0; i < count_images(repository); i++) {
+        struct plan_tag *image = entering_at(repository, i);
+        char text[DIGEST_TEXT_MAX];
+        struct reason why = {"it did not arrive in the stage: is another import running?"};
+        struct target_image here;
+
+        if (image == NULL) {
+            continue;
+        }
+        digest_format(&image->here, text);
+        (void)!target_find(target, repository->target, image->name != NULL ? image->name : text,
+                           &here, &why);
+        if (repository->why != NULL) {
+            image->state = repository->is_waiting ? PLAN_WAITING : PLAN_FAILED;
+        } else if (!digest_equal(&here.digest, &image->here)) {
+            image->state = PLAN_FAILED;
+            free(image->why);
+            image->why = memory_string(why.text);
+        } else if (!has_changed) {
+            image->state = PLAN_SAME;
+        }
+        image->here = here.digest;
+    }
+}
+
+/* --- the temporary repository ----------------------------------------------------------------- */
+
+/* Tags of an earlier run that was refused or rejected must not come along. */
+static enum error remove_others(struct target *target, const struct plan_repository *repository,
+                                struct reason *why)
 {
     struct source *here = registry_source_on(target_endpoint(target));
-    enum error error;
+    struct plan_repository staging = {.source = repository->staging};
+    enum error error = plan_list_tags(here, &staging, why);
 
-    *out = (struct plan){.items = memory_zero(sizeof out->items[0]), .n = 1};
-    out->items[0].source = memory_string(name);
-    error = plan_list_tags(here, &out->items[0], why);
+    for (size_t i = 0; i < staging.n_tags; i++) {
+        const struct plan_tag *tag = plan_find_tag(repository, staging.tags[i].name);
+
+        if (tag == NULL || !tag->is_staged || !plan_is_here(tag)) {
+            target_remove(target, staging.source, staging.tags[i].name);
+        }
+    }
+    plan_release_images(&staging);
     here->kind->close(here);
     return error;
 }
 
-static void remove_image(struct target *target, const char *repository, const struct digest *digest)
+static const char *message_of(const struct cli_reply *reply)
 {
-    char text[DIGEST_TEXT_MAX];
+    const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
+    const char *message = json_member_string(error != NULL ? error : reply->body, "message");
 
-    digest_format(digest, text);
-    target_remove(target, repository, text);
+    return message != NULL ? message : "the cluster rejected it";
 }
 
-/* Remove images that an earlier run left, after the stage has received them. */
-static enum error remove_rest(struct target *target, const char *first, struct reason *why)
+/* A large repository takes several requests. */
+static void remove_staging(const struct cli_client *client, const char *staging)
 {
-    struct plan rest;
-    enum error error = list_here(target, first, &rest, why);
+    const struct cli_call call = {.method = "DELETE",
+                                  .path = CLI_PATH("/api/v1/repositories/%s/content", staging)};
+    bool has_more = true;
 
-    for (size_t i = 0; i < rest.items[0].n_tags && error == OK; i++) {
-        struct digest digest;
+    while (has_more) {
+        struct cli_reply reply = {};
 
-        if (target_resolve(target, first, rest.items[0].tags[i].name, &digest, why) == OK) {
-            remove_image(target, first, &digest);
+        if (cli_request(client, &call, &reply) == CLI_OK && reply.status != 200 &&
+            reply.status != 404) {
+            cli_note("%s could not be removed: %s", staging, message_of(&reply));
+        }
+        has_more = reply.status == 200 && json_is_false(json_object_get(reply.body, "is_done"));
+        cli_reply_release(&reply);
+    }
+}
+
+/* --- entering --------------------------------------------------------------------------------- */
+
+/* The digests of as many untagged images as one request takes, from the image *next on. */
+static json_t *take_untagged(const struct plan_repository *repository, size_t *next)
+{
+    json_t *digests = json_array();
+
+    for (; *next < count_images(repository); ++*next) {
+        const struct plan_tag *image = entering_at(repository, *next);
+
+        if (image != NULL && json_array_size(digests) == IMPORT_UNTAGGED_MAX) {
+            break;
+        }
+        if (image != NULL) {
+            json_array_append_new(digests, json_of_digest(&image->here));
         }
     }
-    plan_release(&rest);
-    return error;
+    return digests;
 }
 
-enum error release_find_filled(struct target *target, struct plan *plan, struct reason *why)
+/* Returns true if the stage has changed. If it lacks some images, repository->why says why. */
+static bool bring(const struct cli_client *client, struct plan_repository *repository)
 {
-    enum error error = OK;
+    size_t next = repository->n_tags;
+    bool has_changed = false;
 
-    for (size_t i = 0; i < plan->n && error == OK; i++) {
-        struct plan_repository *repository = &plan->items[i];
-        char *first = repository->target;
-        const char *name = first + strlen(FIRST "/");
-        struct plan stage;
+    do {
+        const struct cli_call call = {
+            .method = "POST",
+            .path = "/api/v1/imports",
+            .body = json_pack("{s:s, s:s, s:o}", "from", repository->staging, "repository",
+                              repository->target, "untagged", take_untagged(repository, &next)),
+            .timeout_ms = TIMEOUT_MS};
+        struct cli_reply reply = {};
 
-        error = list_here(target, name, &stage, why);
-        if (error == OK && stage.items[0].n_tags > 0) {
-            error = remove_rest(target, first, why);
-            repository->is_filled = true;
-            repository->target = memory_string(name);
-            free(first);
+        if (cli_request(client, &call, &reply) != CLI_OK) {
+            repository->why =
+                memory_string("the cluster did not respond: run the same command again");
+        } else if (reply.status != 200 && reply.status != 201) {
+            repository->is_waiting = reply.status == 202;
+            repository->why = memory_string(message_of(&reply));
         }
-        plan_release(&stage);
-    }
-    return error;
+        has_changed = has_changed || reply.status == 201;
+        cli_reply_release(&reply);
+    } while (repository->why == NULL && next < count_images(repository));
+    return has_changed;
 }
 
-/* A stage is filled only once, so nothing may be missing then. */
-static bool lacks_images(const struct plan_repository *repository)
+/* For a dry run. Each image has been checked by itself. */
+static enum error check_tags(struct target *target, const struct plan_repository *repository,
+                             struct reason *why)
 {
+    const struct target_question question = {repository->target, true, json_object()};
+    enum error error;
+
     for (size_t i = 0; i < repository->n_tags; i++) {
-        if (!plan_is_here(&repository->tags[i]) && repository->tags[i].state != PLAN_GONE) {
-            return true;
+        const struct plan_tag *tag = entering_at(repository, i);
+
+        if (tag != NULL) {
+            json_object_set_new(question.tags, tag->name, json_of_digest(&tag->here));
         }
     }
-    for (size_t i = 0; i < repository->n_untagged; i++) {
-        if (repository->untagged[i].state == PLAN_FAILED) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool has_tag_here(const struct plan_repository *repository)
-{
-    for (size_t i = 0; i < repository->n_tags; i++) {
-        if (plan_is_here(&repository->tags[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Tags of an earlier run that was refused or rejected must not come along. */
-static enum error remove_others(struct target *target, const char *first,
-                                const struct plan_repository *repository, struct reason *why)
-{
-    struct plan there;
-    enum error error = list_here(target, first, &there, why);
-
-    for (size_t i = 0; i < there.items[0].n_tags; i++) {
-        const char *name = there.items[0].tags[i].name;
-        const struct plan_tag *tag = plan_find_tag(repository, name);
-
-        if ((tag == NULL || tag->state == PLAN_GONE) && !attachment_tag_is(bytes_of_string(name))) {
-            target_remove(target, first, name);
-        }
-    }
-    plan_release(&there);
+    error = target_check_passes(target, &question, why);
+    json_decref(question.tags);
     return error;
 }
 
-/* Promote into the stage. If that has not happened, repository->why has the server's message. */
-static void bring(const struct cli_client *client, const char *from,
+static enum error get_ready(struct target *target, const struct plan_repository *repository,
+                            struct reason *why)
+{
+    if (repository->refusal != NULL) {
+        return fail(why, ERROR_DENIED, "%s", repository->refusal);
+    }
+    if (lacks_tag(repository)) {
+        return fail(why, ERROR_DENIED, "it can enter the stage only together with all its tags");
+    }
+    return target_pretends(target) ? check_tags(target, repository, why)
+                                   : remove_others(target, repository, why);
+}
+
+static void enter(const struct cli_client *client, struct target *target, struct plan *plan,
                   struct plan_repository *repository)
-{
-    const struct cli_call call = {
-        .method = "POST",
-        .path = "/api/v1/imports",
-        .body = json_pack("{s:s, s:s}", "from", from, "repository", repository->target),
-        .timeout_ms = TIMEOUT_MS};
-    struct cli_reply reply = {};
-
-    if (cli_request(client, &call, &reply) != CLI_OK) {
-        repository->why = memory_string("the cluster did not respond: run the same command again");
-    } else if (reply.status != 201) {
-        const json_t *error = json_array_get(json_object_get(reply.body, "errors"), 0);
-        const char *message = json_member_string(error != NULL ? error : reply.body, "message");
-
-        repository->is_waiting = reply.status == 202;
-        repository->why = memory_string(message != NULL ? message : "the cluster rejected it");
-    }
-    cli_reply_release(&reply);
-}
-
-/* Its images are only in the temporary repository. */
-static void hold_back(struct plan_repository *repository)
-{
-    for (size_t i = 0; i < repository->n_tags; i++) {
-        struct plan_tag *tag = &repository->tags[i];
-
-        if (plan_is_here(tag)) {
-            tag->here = (struct digest){};
-            tag->state = repository->is_waiting ? PLAN_WAITING : PLAN_FAILED;
-        }
-    }
-}
-
-static void finish(const struct cli_client *client, struct target *target, const char *first,
-                   struct plan_repository *repository)
 {
     struct reason why;
 
-    if (lacks_images(repository)) {
-        repository->why = memory_string("it can enter the stage only together with all its images");
-    } else if (remove_others(target, first, repository, &why) == OK) {
-        bring(client, first, repository);
-    } else {
+    if (repository->why == NULL && get_ready(target, repository, &why) != OK) {
         repository->why = memory_string(why.text);
     }
-    for (size_t i = 0; i < repository->n_tags && repository->why == NULL; i++) {
-        if (plan_is_here(&repository->tags[i])) {
-            remove_image(target, first, &repository->tags[i].here);
-        }
+    if (repository->why != NULL) {
+        settle(target, repository, false);
+    } else if (!target_pretends(target)) {
+        settle(target, repository, bring(client, repository));
+    } else if (repository->needs_vote) {
+        reason_set(&why, "the images of %s would wait for the vote of its pipeline",
+                   repository->target);
+        plan_remark(plan, NULL, why.text, false);
     }
 }
 
@@ -197,18 +251,30 @@ void release_finish(const struct cli_client *client, struct target *target, stru
 {
     for (size_t i = 0; i < plan->n; i++) {
         struct plan_repository *repository = &plan->items[i];
-        char *first = repository->target;
 
-        if (repository->is_filled) {
+        if (repository->staging == NULL) {
             continue;
         }
-        repository->target = memory_string(first + strlen(FIRST "/"));
-        if (repository->why == NULL && has_tag_here(repository)) {
-            finish(client, target, first, repository);
+        if (has_entering(repository)) {
+            enter(client, target, plan, repository);
         }
-        if (repository->why != NULL) {
-            hold_back(repository);
+        /* After a failure, the next run need not copy everything again. */
+        if (repository->why == NULL && !lacks_tag(repository) && !target_pretends(target)) {
+            remove_staging(client, repository->staging);
         }
-        free(first);
+    }
+}
+
+void release_abandon(struct plan *plan)
+{
+    for (size_t i = 0; i < plan->n; i++) {
+        for (size_t k = 0; k < count_images(&plan->items[i]); k++) {
+            struct plan_tag *image = entering_at(&plan->items[i], k);
+
+            if (image != NULL) {
+                image->here = (struct digest){};
+                image->state = PLAN_FAILED;
+            }
+        }
     }
 }

@@ -2,26 +2,24 @@
 #define CLI_TRANSFER_RELEASE_H
 
 #include "cli/client.h"
-#include "cli/transfer/names.h"
 #include "cli/transfer/plan.h"
 #include "cli/transfer/target.h"
+#include "cli/transfer/target_check.h"
 
-/* `caisson image import --as-release`: nobody can push into promotion-only stages. So the images
- * first go into temporary repositories, and from there into the stage, in one step for each
+/* `caisson image import --as-release`: nobody can push into promotion-only stages. So what a stage
+ * lacks first goes into temporary repositories, and from there into the stage, in one step for each
  * repository:
  *
- * release_begin() --> copy into caisson-import/NAME --> release_finish() --> NAME
- *
- * If the stage has images of a repository already, as after a vote or an interrupted run, the
- * repository is only compared. */
+ * release_begin() --> compare with NAME --> copy into caisson-import/NAME --> release_finish() */
 
-/* Map all names to temporary repositories. ERROR_INVALID: a name is too long. */
-enum error release_begin(struct names *names, struct reason *why);
-/* For repositories that already have images in their stage, put their final names into the plan,
- * and remove the rest of their temporary repositories. Errors of plan_list_tags(). */
-enum error release_find_filled(struct target *target, struct plan *plan, struct reason *why);
-/* Bring every other completely copied repository into its stage under its final name, and remove
- * the temporary one. Failures, and imports that wait for a vote, are recorded in the plan. */
+/* Give a repository of a stage its temporary one. ERROR_INVALID: that name would be too long. */
+enum error release_begin(struct plan_repository *repository, const struct target_verdict *verdict,
+                         struct reason *why);
+/* Bring the staged images into their stages, and remove the temporary repositories. If the target
+ * pretends, only ask whether that would succeed. Failures, and imports that wait for a vote, are
+ * recorded in the plan. */
 void release_finish(const struct cli_client *client, struct target *target, struct plan *plan);
+/* In place of that, after an error: record that no staged image has arrived. */
+void release_abandon(struct plan *plan);
 
 #endif

@@ -18,8 +18,10 @@
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #define DELETED_TAGS "-deleted" /* In place of a tag, which cannot begin with a dash. */
@@ -112,8 +114,9 @@ static void link_item(const struct command_context *context, const struct promot
         const struct closure_tag *tag = &item->closure.tags[i];
         struct bytes name = bytes_of_string(tag->name);
 
-        if (attachment_decide(context->txn, item->source, item->target, name, &tag->digest) ==
-            ATTACHMENT_SET) {
+        /* After an import, a tag names what it names in the other registry. */
+        if (is_import || attachment_decide(context->txn, item->source, item->target, name,
+                                           &tag->digest) == ATTACHMENT_SET) {
             catalog_force_tag(context->txn, item->target, name, &tag->digest, context);
         }
     }
@@ -161,6 +164,10 @@ static void change_repository(const struct command_context *context, const struc
         }
     }
     release_recording_end(&recording);
+    if (catalog_level(context->txn) >= LEVEL_12 && !promotion_is(promotion, KIND_IMPORT) &&
+        !promotion_is(promotion, KIND_SYNC)) {
+        repository_note_promotion(context->txn, repository, context->stamp_ms);
+    }
     if (promotion->rollback.is_retirement) {
         catalog_forget_revisions(context->txn, repository);
     }

@@ -463,6 +463,7 @@ enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion *promotion, const char **code,
                             struct reason *why)
 {
+    bool moves_versions = promotion_is(promotion, KIND_IMPORT) && catalog_level(txn) >= LEVEL_12;
     enum error error = OK;
     size_t i, k;
 
@@ -472,6 +473,7 @@ enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
         for (k = 0; k < item->n_tags && error == OK; k++) {
             error = check_tag(txn, stage, item, item->tags[k].name,
                               !promotion_is(promotion, KIND_PROMOTE), code, why);
+            error = error == ERROR_CONFLICT && moves_versions ? OK : error;
         }
     }
     return error;

@@ -62,7 +62,8 @@ bool pipeline_tag_is_version(struct catalog_txn *txn, const struct pipeline *pip
                              struct bytes tag);
 
 /* Check that a planned promotion may set its tags. ERROR_INVALID (*code "TAG_NOT_ALLOWED"), or
- * ERROR_CONFLICT ("VERSION_TAKEN") if a version has ever named another image; with a sentence. */
+ * ERROR_CONFLICT ("VERSION_TAKEN") if a version has ever named another image; with a sentence. An
+ * import may move a version, because the other registry decides until the first promotion. */
 enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion *promotion, const char **code,
                             struct reason *why);

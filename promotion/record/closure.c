@@ -190,7 +190,7 @@ static bool add_reference(struct search *search, const struct reference *ref)
                       ref->kind == REFERENCE_CONFIG ? CLOSURE_CONFIG : CLOSURE_LAYER, blob.size);
 }
 
-static void add_tag(struct closure *closure, const char *name, const struct digest *digest)
+void closure_add_tag(struct closure *closure, const char *name, const struct digest *digest)
 {
     struct closure_tag *tag;
 
@@ -217,7 +217,7 @@ static bool add_attachments(struct search *search, const struct digest *subject)
             !meet_manifest(search, &record.digest, CLOSURE_ATTACHMENT)) {
             return false;
         }
-        add_tag(search->closure, name, &record.digest);
+        closure_add_tag(search->closure, name, &record.digest);
     }
     return true;
 }

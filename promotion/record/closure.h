@@ -73,6 +73,8 @@ struct closure {
 enum error closure_find(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
                         struct closure *out, struct reason *why);
 void closure_release(struct closure *closure);
+/* Let a further tag move along. This changes neither the order of the others nor the hash. */
+void closure_add_tag(struct closure *closure, const char *name, const struct digest *digest);
 
 /* True if some engine would run the manifest, provided that its layers are archives. */
 bool closure_has_image_config(const struct manifest_record *manifest);

@@ -1,5 +1,6 @@
 #include "promotion/releases/adopting.h"
 
+#include "base/grow.h"
 #include "base/memory.h"
 #include "base/text/version.h"
 #include "base/text/words.h"
@@ -18,8 +19,9 @@
 
 /* What opening a ledger reads. The migration records the older tags of earlier levels. */
 constexpr size_t TAGS_MAX = 100;
-constexpr size_t TAGS_READ_MAX = 1000; /* The tags of attachments count too. */
-constexpr size_t MOVES_MAX = 64;       /* For each channel. */
+constexpr size_t TAGS_READ_MAX = 1000;    /* The tags of attachments count too. */
+constexpr size_t MOVES_MAX = 64;          /* For each channel. */
+constexpr size_t PUSHED_TAGS_MAX = 10000; /* That an import records besides its own. */
 
 /* --- releases --------------------------------------------------------------------------------- */
 
@@ -176,6 +178,13 @@ static void inherit_main(struct ledger *ledger)
     }
 }
 
+static void follow_main_name(struct ledger *ledger)
+{
+    if (!bytes_equal(ledger_main_name(ledger), ledger_former_main_name(ledger))) {
+        inherit_main(ledger);
+    }
+}
+
 static bool main_has_tag(const struct ledger *ledger)
 {
     struct tag_record record;
@@ -270,15 +279,15 @@ void ledger_open(struct catalog_txn *txn, const struct stage *stage, struct byte
 {
     ledger_open_stored(txn, stage, repository, now_ms != 0 ? now_ms : catalog_last_stamp(txn) + 1,
                        out);
-    if (!bytes_equal(ledger_main_name(out), ledger_former_main_name(out))) {
-        inherit_main(out);
-    }
+    follow_main_name(out);
     adopt_newest(out);
 }
 
 /* --- imports ---------------------------------------------------------------------------------- */
 
 struct imported {
+    char tag[TAG_MAX_SIZE + 1];
+    struct digest digest;
     uint64_t id, date_ms;
     char version[TAG_MAX_SIZE + 1]; /* Empty unless it is final. */
     bool is_variant;
@@ -300,47 +309,68 @@ static int compare_imported(const void *left, const void *right)
     return order != 0 ? order : (a->id > b->id) - (a->id < b->id);
 }
 
-static struct imported import_tag(struct ledger *ledger, const struct promotion_item *item,
-                                  struct bytes tag)
-{
-    struct imported imported = {.date_ms = ledger->now_ms};
-    struct ledger_release *release;
-    struct tag_record record;
-    struct version version;
-    struct buffer tags;
-
-    if (catalog_tag(ledger->txn, ledger->repository, tag, &record) == OK) {
-        imported.date_ms = tag_order_ms(&record);
-    }
-    buffer_init(&tags, WORDS_SIZE_MAX);
-    identity_find_tags(ledger->txn, ledger->stage, ledger->repository, &item->root, &tags);
-    words_add(&tags, 0, tag);
-    release = adopt(ledger, &item->root, buffer_view(&tags), ledger->now_ms, imported.date_ms);
-    buffer_release(&tags);
-    imported.id = release->id;
-    imported.is_variant = release->variant[0] != '\0';
-    if (release->version[0] != '\0' && version_parse(bytes_of_string(release->version), &version) &&
-        version_is_release(&version)) {
-        memcpy(imported.version, release->version, sizeof imported.version);
-    }
-    return imported;
-}
-
-void ledger_import(struct ledger *ledger, const struct promotion *import)
+/* The tags that were set since the ledger was last stored. The caller frees the result. */
+static struct imported *find_imported(const struct ledger *ledger, size_t *n)
 {
     struct imported *all = NULL;
-    size_t n = 0;
+    size_t capacity = 0, n_pushed = 0;
+    struct tag_record record;
+    struct bytes tag;
+
+    *n = 0;
+    TAG_RECORD_FOR_EACH (tag, record, ledger->txn, ledger->repository) {
+        if (attachment_tag_is(tag) || record.time_ms <= ledger->recorded_ms ||
+            (record.time_ms < ledger->now_ms && n_pushed++ >= PUSHED_TAGS_MAX)) {
+            continue;
+        }
+        all = array_grow(all, *n, &capacity, sizeof *all);
+        all[*n] = (struct imported){.digest = record.digest, .date_ms = tag_order_ms(&record)};
+        tag_copy(all[(*n)++].tag, tag);
+    }
+    return all;
+}
+
+static bool is_final(const struct ledger_release *release)
+{
+    struct version version;
+
+    return release != NULL && release->version[0] != '\0' &&
+           version_parse(bytes_of_string(release->version), &version) &&
+           version_is_release(&version);
+}
+
+static void import_tag(struct ledger *ledger, struct imported *imported)
+{
+    struct ledger_release *release;
+    struct buffer tags;
+
+    buffer_init(&tags, WORDS_SIZE_MAX);
+    identity_find_tags(ledger->txn, ledger->stage, ledger->repository, &imported->digest, &tags);
+    words_add(&tags, 0, bytes_of_string(imported->tag));
+    release =
+        adopt(ledger, &imported->digest, buffer_view(&tags), ledger->now_ms, imported->date_ms);
+    buffer_release(&tags);
+    imported->id = release->id;
+    imported->is_variant = release->variant[0] != '\0';
+    if (is_final(release)) {
+        memcpy(imported->version, release->version, sizeof imported->version);
+    }
+}
+
+void ledger_import(struct ledger *ledger)
+{
+    size_t n;
+    struct imported *all = find_imported(ledger, &n);
     bool has_final = false;
 
-    for (const struct promotion_item *item = import->items; item < import->items + import->n_items;
-         item++) {
-        for (size_t k = 0; k < item->n_tags; k++, n++) {
-            all = memory_resize_array(all, n + 1, sizeof *all);
-            all[n] = import_tag(ledger, item, item->tags[k].name);
-            has_final |= all[n].version[0] != '\0';
-        }
+    follow_main_name(ledger);
+    for (size_t i = 0; i < n; i++) {
+        import_tag(ledger, &all[i]);
+        has_final |= all[i].version[0] != '\0';
         ledger_store(ledger);
     }
+    /* The versions of an earlier import count too. */
+    has_final |= is_final(ledger_head(ledger, ledger_main(ledger)));
     if (n > 0) {
         qsort(all, n, sizeof *all, compare_imported);
     }

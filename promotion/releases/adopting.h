@@ -24,8 +24,9 @@ struct ledger_release *ledger_adopt(struct ledger *ledger, const struct tag_inte
  * NULL: it has no tag. */
 struct ledger_release *ledger_adopt_image(struct ledger *ledger, const struct digest *digest);
 
-/* In apply, after the tags of an import are set: records and stores them. The main channel lists
- * the final versions, or all images by their dates if there is none. */
-void ledger_import(struct ledger *ledger, const struct promotion *import);
+/* In apply, after the tags of an import are set: records and stores them, with any that were pushed
+ * before. The main channel lists the final versions, or all images by their dates if there is none.
+ * The ledger is from ledger_open_stored(). */
+void ledger_import(struct ledger *ledger);
 
 #endif

@@ -303,18 +303,22 @@ void release_recording_begin(const struct command_context *context, const struct
     }
 }
 
-/* Imported tags have dates, and enter their lines in that order. */
+/* Imported tags have dates, and enter their lines in that order. Those may lie before an earlier
+ * import, whose list is therefore not continued. */
 static void read_import(struct release_recording *recording)
 {
     struct releases *releases = &recording->releases;
     struct ledger *ledger = &recording->ledger;
 
-    releases_open(releases->txn, releases->stage, releases->repository, &ENVIRONMENT_NOW, releases);
     recording->has_changed = true;
-    if (recording->has_ledger) {
-        ledger_import(ledger, recording->promotion);
-        release_heads_copy(releases, ledger);
+    if (!recording->has_ledger) {
+        releases_open(releases->txn, releases->stage, releases->repository, &ENVIRONMENT_NOW,
+                      releases);
+        return;
     }
+    releases_open_replayed(releases->txn, releases->stage, releases->repository, releases);
+    ledger_import(ledger);
+    release_heads_copy(releases, ledger);
 }
 
 void release_recording_end(struct release_recording *recording)

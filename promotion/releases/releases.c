@@ -391,6 +391,15 @@ void releases_open(struct catalog_txn *txn, const struct stage *stage, struct by
     follow_main_tag(out);
 }
 
+void releases_open_replayed(struct catalog_txn *txn, const struct stage *stage,
+                            struct bytes repository, struct releases *out)
+{
+    releases_open_empty(txn, stage, repository, &ENVIRONMENT_NOW, out);
+    replay_tags(out, 0);
+    releases_verify(out);
+    follow_main_tag(out);
+}
+
 void releases_open_stored(struct catalog_txn *txn, const struct stage *stage,
                           struct bytes repository, struct releases *out)
 {

@@ -39,6 +39,9 @@ void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
  * so it serves only releases_name_of(), and costs one lookup. */
 void releases_open_stored(struct catalog_txn *txn, const struct stage *stage,
                           struct bytes repository, struct releases *out);
+/* Like releases_open() for now, but from the tags alone, in the order of their dates. */
+void releases_open_replayed(struct catalog_txn *txn, const struct stage *stage,
+                            struct bytes repository, struct releases *out);
 void releases_close(struct releases *releases);
 
 enum release_state { RELEASE_CURRENT, RELEASE_REPLACED, RELEASE_WITHDRAWN };

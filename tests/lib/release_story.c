@@ -282,8 +282,9 @@ static void import_web(struct story *story)
     struct command_id id = fixture_id(&story->fixture);
     char memory[PROMOTION_ID_SIZE + 1];
 
-    command_stage_import(&command, &id, text_of("admin"), shop_id("import", memory),
-                         release_repository("dev"), release_repository("test"));
+    command_stage_import(
+        &command, &id, text_of("admin"), shop_id("import", memory),
+        &(struct import_request){release_repository("dev"), release_repository("test")});
     assert_int_equal(shop_result_of(&story->fixture, &command).status, OK);
 }
 

@@ -90,14 +90,14 @@ void excerpts_prepare_trial(struct api_call *call, const struct pipeline *pipeli
     call->wait = state->wanted.n > 0 ? make : NULL;
 }
 
-bool excerpts_prepare_import(struct api_call *call, struct bytes source, struct bytes target)
+bool excerpts_prepare_import(struct api_call *call, const struct import_request *request)
 {
     struct excerpts_state *state = call->state;
 
     if (!begins_to_look(call)) {
         return false;
     }
-    import_find_unread(call->txn, source, target, &state->wanted);
+    import_find_unread(call->txn, request, &state->wanted);
     call->wait = state->wanted.n > 0 ? make : NULL;
     return call->wait != NULL;
 }

@@ -10,6 +10,7 @@
  * functions is called again afterwards; they look again for as long as that makes progress. */
 
 struct api_call;
+struct import_request;
 struct pipeline;
 
 /* The route's state. */
@@ -29,6 +30,6 @@ void excerpts_prepare_trial(struct api_call *call, const struct pipeline *pipeli
 /* For the change step of an import, which needs the forms of attachments' layers in the same way
  * (promotion/record/layer_forms.h). If it
  * returns true, the step must not write its command yet. */
-bool excerpts_prepare_import(struct api_call *call, struct bytes source, struct bytes target);
+bool excerpts_prepare_import(struct api_call *call, const struct import_request *request);
 
 #endif

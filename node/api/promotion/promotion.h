@@ -99,6 +99,9 @@ void promotion_explain_answer(struct api_call *call);
 enum error receipt_make_key(struct api_call *call);
 enum error receipt_get(struct api_call *call);
 enum error stage_import_post(struct api_call *call);
+enum error stage_import_answer(struct api_call *call);
+/* Would the cluster take these images? It has a view, although its method is POST. */
+enum error import_check_post(struct api_call *call);
 enum error environment_get(struct api_call *call);
 enum error environment_diff(struct api_call *call);
 enum error environment_history(struct api_call *call);

@@ -1,4 +1,4 @@
-/* TABLE_REPOSITORIES: name -> [created_ms(, entered_ms(, dated_ms))] */
+/* TABLE_REPOSITORIES: name -> [created_ms(, entered_ms(, dated_ms(, promoted_ms)))] */
 
 #include "store/catalog/content/repository_record.h"
 
@@ -24,6 +24,7 @@ enum error catalog_repository(struct catalog_txn *txn, struct bytes repository,
     out->created_ms = unpack_uint(&in);
     out->entered_ms = n > 1 ? unpack_uint(&in) : 0;
     out->dated_ms = n > 2 ? unpack_uint(&in) : 0;
+    out->promoted_ms = n > 3 ? unpack_uint(&in) : 0;
     record_check(&in, TABLE_REPOSITORIES);
     return OK;
 }
@@ -40,10 +41,13 @@ uint64_t catalog_in_stage_since(struct catalog_txn *txn, struct bytes repository
 void repository_store(struct catalog_txn *txn, struct bytes repository,
                       const struct repository_record *record)
 {
-    size_t n = record->dated_ms > 0 ? 3 : record->entered_ms > 0 ? 2 : 1;
+    size_t n = record->promoted_ms > 0  ? 4
+               : record->dated_ms > 0   ? 3
+               : record->entered_ms > 0 ? 2
+                                        : 1;
     struct buffer value;
 
-    buffer_init(&value, 32);
+    buffer_init(&value, 40);
     pack_array(&value, n);
     pack_uint(&value, record->created_ms);
     if (n > 1) {
@@ -51,6 +55,9 @@ void repository_store(struct catalog_txn *txn, struct bytes repository,
     }
     if (n > 2) {
         pack_uint(&value, record->dated_ms);
+    }
+    if (n > 3) {
+        pack_uint(&value, record->promoted_ms);
     }
     table_put(txn, TABLE_REPOSITORIES, repository, buffer_view(&value));
     buffer_release(&value);
@@ -76,4 +83,14 @@ void repository_note_date(struct catalog_txn *txn, struct bytes repository, uint
     CHECK(error == OK);
     record.dated_ms = time_ms;
     repository_store(txn, repository, &record);
+}
+
+void repository_note_promotion(struct catalog_txn *txn, struct bytes repository, uint64_t time_ms)
+{
+    struct repository_record record;
+
+    if (catalog_repository(txn, repository, &record) == OK && record.promoted_ms == 0) {
+        record.promoted_ms = time_ms;
+        repository_store(txn, repository, &record);
+    }
 }

@@ -18,6 +18,8 @@ struct repository_record {
     /* When a tag last got a date (store/catalog/content/tag_date.h), which the order by time does
      * not show as a change. 0: never. */
     uint64_t dated_ms;
+    /* When a promotion or a rollback first changed it. 0: none has since LEVEL_12. */
+    uint64_t promoted_ms;
 };
 
 /* ERROR_REPOSITORY_UNKNOWN. */
@@ -27,6 +29,9 @@ enum error catalog_repository(struct catalog_txn *txn, struct bytes repository,
  * repository since since_ms. Gates that wait count from here. */
 uint64_t catalog_in_stage_since(struct catalog_txn *txn, struct bytes repository,
                                 uint64_t since_ms);
+
+/* In apply, from LEVEL_12 on: a promotion or a rollback has changed the repository at this time. */
+void repository_note_promotion(struct catalog_txn *txn, struct bytes repository, uint64_t time_ms);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

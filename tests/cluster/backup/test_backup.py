@@ -470,7 +470,7 @@ def test_images_come_back_into_a_running_cluster(cluster, repository, at, tmp_pa
         assert "has no tag in" in at(cluster, "image", "import", "--from-backup", place, "--repositories", name, code=1)
 
 
-def test_a_stage_gets_the_tagged_images_of_a_backup(cluster, repository, at, tmp_path):
+def test_a_stage_gets_the_images_of_a_backup(cluster, repository, at, tmp_path):
     name = f"stage-{repository.replace('/', '-')}"
     stages = [{"name": "dev", "repositories": f"{name}/dev/**", "write": "open"},
               {"name": "prod", "repositories": f"{name}/prod/**", "write": "promotion-only", "from": "dev"}]
@@ -481,10 +481,12 @@ def test_a_stage_gets_the_tagged_images_of_a_backup(cluster, repository, at, tmp
     restore = ("image", "import", "--from-backup", tmp_path / "place", "--repositories", repository,
                "--into", f"{name}/prod")
     at(cluster, *restore, code=1)
-    assert "only tagged images" in at(cluster, *restore, "--as-release")
+    at(cluster, *restore, "--as-release")
     assert contents(cluster, f"{name}/prod/{repository}") == contents(cluster, repository)
 
-    # A stage is filled only once. A later release takes the way that the message and the manual describe.
+    # After the first promotion, a release takes the way that the message and the manual describe.
+    cluster.push_image(1, f"{name}/dev/{repository}", "2.5", repository + "promoted")
+    at(cluster, "promote", f"{name}/dev/{repository}:2.5", "--wait", "30s")
     cluster.push_image(1, repository, "3.0", repository + "later")
     copy(at, cluster, tmp_path / "place")
     assert "first stage with --map" in at(cluster, *restore, "--as-release", code=1)

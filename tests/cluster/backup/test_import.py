@@ -361,7 +361,7 @@ stages:
 """
 
 
-def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
+def test_a_promotion_only_stage_is_filled_by_an_import(cluster, hub, tmp_path):
     name = f"moved{next(numbers)}"
     (tmp_path / "pipeline.yaml").write_text(PIPELINE.format(name=name))
     command.run(cluster, "apply", "-f", str(tmp_path / "pipeline.yaml"))
@@ -369,8 +369,8 @@ def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
     refused = import_json(cluster, hub.url, "--into", f"{name}/prod", code=1)
     assert refused["failed"] == 2 and digest(cluster, f"{name}/prod/web", "1") is None
 
-    refused = import_json(cluster, hub.url, "--into", f"{name}/dev", "--as-release", code=1)
-    assert refused["failed"] == 2 and "not in a promotion-only stage" in refused["problems"][0]["reason"], refused
+    import_json(cluster, hub.url, "--into", f"{name}/dev", "--as-release")
+    assert digest(cluster, f"{name}/dev/web", "1") == one
 
     hub.push("web", f"sha256-{'0' * 64}.sig", [b"signs an image that is no more"])
     got = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release")
@@ -388,10 +388,6 @@ def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
     again = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release")
     assert (again["same"], again["copied"], again["bytes"]) == (2, 0, 0), again
     assert digest(cluster, f"caisson-import/{name}/prod/web", "1") is None
-    hub.push("web", "3", [b"three"])
-    more = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release", code=1)
-    assert (more["same"], more["failed"]) == (2, 1), more
-    assert "only promotions" in next(row["reason"] for row in more["tags"] if row["state"] == "failed")
     pushed = cluster.put_manifest(1, f"{name}/prod/web", "3", cluster.image("x")[2])
     assert pushed.status in (403, 409), pushed
 

@@ -122,20 +122,19 @@ def test_a_registry_that_cannot_list_untagged_images(cluster, old, into, tmp_pat
     check_content(cluster, f"{into}/app", pinned)
 
 
-def test_a_stage_is_not_filled_without_its_untagged_images(cluster, old, into, tmp_path):
+def test_a_stage_gets_its_untagged_images(cluster, old, into, tmp_path):
     (tmp_path / "pipeline.yaml").write_text(f"""kind: pipeline
 name: {into}
 stages: [{{name: dev, repositories: {into}/dev/*, write: open}},
          {{name: prod, repositories: {into}/prod/*, write: promotion-only, from: dev}}]""")
     command.run(cluster, "apply", "-f", str(tmp_path / "pipeline.yaml"))
-    old.push("web", None, [b"pinned"])
+    pinned = old.push("web", None, [b"pinned"])
     index, _ = old.push_index("web", "1", {"linux/amd64": [b"1"], "linux/arm64": [b"2"]})
     arguments = (write_directory(old, tmp_path), "--into", f"{into}/prod", "--as-release")
-    got = import_json(cluster, *arguments, code=1)
-    assert states(got) == {"1": "failed"} and [row["state"] for row in got["untagged"]] == ["failed"]
-    assert "--tagged-only" in got["untagged"][0]["reason"] and digest(cluster, f"{into}/prod/web", "1") is None
     import_json(cluster, *arguments, "--tagged-only")
-    assert digest(cluster, f"{into}/prod/web", "1") == index
+    assert digest(cluster, f"{into}/prod/web", "1") == index and digest(cluster, f"{into}/prod/web", pinned) is None
+    assert states(import_json(cluster, *arguments), "untagged", "source_digest") == {pinned: "copied"}
+    check_content(cluster, f"{into}/prod/web", pinned)
 
 
 # --- choices --------------------------------------------------------------------------------------

@@ -11,6 +11,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/retention_fixture.h"
@@ -26,9 +27,33 @@ static enum error import(struct catalog_fixture *fixture, const char *name, cons
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_stage_import(&command, &id, text_of("admin"), shop_id(name, memory), text_of(from),
-                         text_of(to));
+    command_stage_import(&command, &id, text_of("admin"), shop_id(name, memory),
+                         &(struct import_request){text_of(from), text_of(to)});
     return fixture_apply(fixture, &command);
+}
+
+static enum error import_untagged(struct catalog_fixture *fixture, const char *name, const char *to,
+                                  const struct digest *untagged)
+{
+    char memory[PROMOTION_ID_SIZE + 1];
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_stage_import(
+        &command, &id, text_of("admin"), shop_id(name, memory),
+        &(struct import_request){text_of("dev/old/web"), text_of(to), untagged, 1});
+    return fixture_apply(fixture, &command);
+}
+
+static uint64_t prod_revision(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    uint64_t revision;
+
+    catalog_read(fixture->catalog, &txn);
+    revision = promotion_stage_revision(&txn, text_of("shop"), text_of("prod"));
+    catalog_read_end(&txn);
+    return revision;
 }
 
 static void test_import__all_tags_as_one_revision(void **state)
@@ -58,9 +83,60 @@ static void test_import__all_tags_as_one_revision(void **state)
     promotion_destroy(&promotion);
     catalog_read_end(&txn);
 
-    /* Once: from then on only promotions change it. */
-    assert_int_equal(import(fixture, "b", "dev/old/web", "prod/shop/web"), ERROR_EXISTS);
+    /* Nothing is new, so there is no revision. */
+    assert_int_equal(import(fixture, "b", "dev/old/web", "prod/shop/web"), OK);
+    assert_int_equal(prod_revision(fixture), 1);
     assert_int_equal(import(fixture, "c", "dev/old/web", "prod/shop/api"), OK);
+}
+
+static void test_import__is_repeated_only_from_level_12_on(void **)
+{
+    for (unsigned level = LEVEL_11; level <= LEVEL_12; level++) {
+        struct catalog_fixture fixture;
+        struct digest untagged;
+
+        shop_open_at(&fixture, level);
+        untagged = fixture_image(&fixture, "dev/old/web", "one", "1.0");
+        fixture_image(&fixture, "dev/old/web", "two", "1.0");
+        assert_int_equal(import_untagged(&fixture, "a", "prod/shop/api", &untagged),
+                         level == LEVEL_11 ? ERROR_INVALID : OK);
+        assert_int_equal(shop_has_manifest(&fixture, "prod/shop/api", &untagged),
+                         level == LEVEL_12);
+        assert_int_equal(import(&fixture, "b", "dev/old/web", "prod/shop/web"), OK);
+        assert_false(shop_has_manifest(&fixture, "prod/shop/web", &untagged));
+        fixture_image(&fixture, "dev/old/web", "three", "3.0");
+        assert_int_equal(import(&fixture, "c", "dev/old/web", "prod/shop/web"),
+                         level == LEVEL_11 ? ERROR_EXISTS : OK);
+        assert_int_equal(has_tag(&fixture, "prod/shop/web", "3.0"), level == LEVEL_12);
+        fixture_release(&fixture);
+    }
+}
+
+static void test_import__ends_with_the_first_promotion(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    fixture_image(fixture, "dev/old/web", "one", "1.0");
+    assert_int_equal(import(fixture, "a", "dev/old/web", "test/shop/web"), OK);
+    shop_promote_to_test(fixture, "P", "two", "2.0");
+    fixture_image(fixture, "dev/old/web", "three", "3.0");
+    assert_int_equal(import(fixture, "b", "dev/old/web", "test/shop/web"), ERROR_EXISTS);
+    assert_int_equal(import(fixture, "c", "dev/old/web", "test/shop/api"), OK);
+}
+
+/* Level 11 did not record the promotion. */
+static void test_import__does_not_resume_after_an_upgrade(void **)
+{
+    struct catalog_fixture fixture;
+
+    shop_open_at(&fixture, LEVEL_11);
+    shop_promote_to_test(&fixture, "P", "one", "1.0");
+    fixture.time_ms += DAY_MS;
+    shop_announce(&fixture, 1, LEVEL_12);
+    shop_announce(&fixture, 2, LEVEL_12);
+    fixture_image(&fixture, "dev/old/web", "two", "2.0");
+    assert_int_equal(import(&fixture, "a", "dev/old/web", "test/shop/web"), ERROR_EXISTS);
+    fixture_release(&fixture);
 }
 
 static void test_import__refusals_change_nothing(void **state)
@@ -357,6 +433,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_import__all_tags_as_one_revision),
+        cmocka_unit_test(test_import__is_repeated_only_from_level_12_on),
+        SHOP_TEST(test_import__ends_with_the_first_promotion),
+        cmocka_unit_test(test_import__does_not_resume_after_an_upgrade),
         SHOP_TEST(test_import__refusals_change_nothing),
         SHOP_TEST(test_import__many_images),
         SHOP_TEST(test_import__meets_freezes_and_quarantines),

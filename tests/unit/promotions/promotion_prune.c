@@ -416,8 +416,8 @@ static void test_prune__a_repository_that_had_images_takes_no_import(void **stat
     (void)prune_all(fixture);
     assert_int_equal(count_intervals(fixture, PROD), 0);
     push_now(fixture, "old/web", "other", "2.0");
-    command_stage_import(&command, &id, text_of("admin"), shop_id("i", memory), text_of("old/web"),
-                         text_of(PROD));
+    command_stage_import(&command, &id, text_of("admin"), shop_id("i", memory),
+                         &(struct import_request){text_of("old/web"), text_of(PROD)});
     assert_int_equal(fixture_apply(fixture, &command), ERROR_EXISTS);
 }
 

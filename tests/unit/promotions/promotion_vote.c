@@ -78,8 +78,8 @@ static enum error import(struct catalog_fixture *fixture, const char *name, cons
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_stage_import(&command, &id, text_of("admin"), shop_id(name, memory), text_of(OLD),
-                         text_of(to));
+    command_stage_import(&command, &id, text_of("admin"), shop_id(name, memory),
+                         &(struct import_request){text_of(OLD), text_of(to)});
     return fixture_apply(fixture, &command);
 }
 

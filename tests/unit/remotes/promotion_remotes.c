@@ -82,7 +82,7 @@ static void test_virtual__takes_no_promotions(void **state)
     command = fixture_command();
     id = fixture_id(fixture);
     command_stage_import(&command, &id, text_of("admin"), shop_id("B", memory),
-                         text_of("hub/library/web"), text_of("base/web"));
+                         &(struct import_request){text_of("hub/library/web"), text_of("base/web")});
     assert_int_equal(fixture_apply(fixture, &command), ERROR_INVALID);
     assert_non_null(strstr(fixture->result.why.text, "the virtual repository base"));
 }

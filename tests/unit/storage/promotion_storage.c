@@ -208,8 +208,8 @@ static enum error import(void)
 
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_stage_import(&command, &id, ADMIN, shop_id("I", memory), text_of(WEB),
-                         text_of("prod/shop/web"));
+    command_stage_import(&command, &id, ADMIN, shop_id("I", memory),
+                         &(struct import_request){text_of(WEB), text_of("prod/shop/web")});
     return fixture_apply(&fixture, &command);
 }
 
