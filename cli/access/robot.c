@@ -6,7 +6,6 @@
 #include "cli/config/setting.h"
 #include "cli/grants.h"
 #include "cli/options.h"
-#include "cli/pattern_note.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -48,7 +47,6 @@ static int prepare_robot(struct setting_call *call)
     change->question = given.less.n > 0 ? change->question : NULL;
     if (code != CLI_OK || call->verb == SETTING_CREATE) {
         change->print = print_key;
-        cli_hide_pattern_counts();
         return code;
     }
     /* A PUT of the robots' route only creates. That of the users knows no owners, but the last

@@ -41,7 +41,8 @@ void documents_print_names(const json_t *documents)
 
 /* --- show ------------------------------------------------------------------------------------- */
 
-/* /api/v1/config is for administrators. These routes show a kind to others, too. */
+/* /api/v1/config has these kinds in full only for the cluster's administrators and auditors. These
+ * routes show them to others, too. */
 static const struct source {
     const char *noun, *path;
     const char *list; /* The member of the answer; NULL: PATH/NAME is the object. */
@@ -98,9 +99,10 @@ static int fetch_settings(const struct cli_client *client, const char *noun, con
     const struct cli_call call = {.method = "GET", .path = "/api/v1/config"};
     struct cli_reply reply;
     int code = cli_request(client, &call, &reply);
-    bool is_refused = code == CLI_OK && reply.status == 403;
+    bool is_limited = code == CLI_OK &&
+                      (reply.status == 403 || json_is_true(json_object_get(reply.body, "partial")));
 
-    for (size_t i = 0; is_refused && i < sizeof sources / sizeof sources[0]; i++) {
+    for (size_t i = 0; is_limited && i < sizeof sources / sizeof sources[0]; i++) {
         if (strcmp(sources[i].noun, noun) == 0) {
             cli_reply_release(&reply);
             return fetch_from(client, &sources[i], name, settings);

@@ -11,7 +11,6 @@
 #include "node/http/exchange.h"
 #include "promotion/policy/policy.h"
 #include "store/catalog/command.h"
-#include "store/catalog/glob_check.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/scans/exceptions.h"
@@ -129,7 +128,6 @@ enum error owned_read_owner(struct catalog_txn *txn, const json_t *body, struct 
                             struct reason *why)
 {
     const json_t *owner = json_object_get(body, "owner");
-    struct reason problem;
 
     *out = BYTES_NONE;
     if (owner == NULL || json_is_null(owner)) {
@@ -138,8 +136,8 @@ enum error owned_read_owner(struct catalog_txn *txn, const json_t *body, struct 
     if (!json_is_string(owner) || json_string_length(owner) > NAME_MAX_SIZE) {
         return fail(why, ERROR_INVALID, "owner must be one repository pattern, such as */shop/**");
     }
-    if (json_string_length(owner) > 0 && glob_check_can_match(json_bytes(owner), &problem) != OK) {
-        return fail(why, ERROR_INVALID, "owner: %s", problem.text);
+    if (owner_check_form(json_bytes(owner), why) != OK) {
+        return ERROR_INVALID;
     }
     if (catalog_level(txn) >= LEVEL_12) {
         *out = bytes_of(json_string_value(owner), json_string_length(owner));
@@ -157,16 +155,6 @@ bool owned_changes_owner(const struct api_call *call, enum owned_kind kind)
 
     return json_is_string(owner) &&
            !bytes_equal(json_bytes(owner), catalog_owner(call->txn, kind, call->name));
-}
-
-static bool exists(struct catalog_txn *txn, const struct setting_handler *handler,
-                   struct bytes name)
-{
-    json_t *object = owned_find(txn, handler, name);
-    bool is_there = object != NULL;
-
-    json_decref(object);
-    return is_there;
 }
 
 static bool may_change(const struct api_call *call, struct bytes owner)
@@ -214,7 +202,7 @@ enum error owned_check_read(struct api_call *call, const struct setting_handler 
                             struct bytes name)
 {
     if (exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE) ||
-        (exists(call->txn, handler, name) &&
+        (owned_exists(call->txn, handler->owned, name) &&
          owned_is_readable(call->exchange, call->txn, handler->owned, name))) {
         return OK;
     }
@@ -224,7 +212,7 @@ enum error owned_check_read(struct api_call *call, const struct setting_handler 
 enum error owned_check_name(struct api_call *call, const struct setting_handler *handler,
                             struct bytes name)
 {
-    return !exists(call->txn, handler, name) ||
+    return !owned_exists(call->txn, handler->owned, name) ||
                    owned_is_readable(call->exchange, call->txn, handler->owned, name)
                ? OK
                : refuse_name(call, handler->kind, name);
@@ -238,7 +226,7 @@ enum error owned_check_change(struct api_call *call, const struct setting_handle
     if (may_change(call, owner)) {
         return OK;
     }
-    return exists(call->txn, handler, name) &&
+    return owned_exists(call->txn, handler->owned, name) &&
                    owned_is_readable(call->exchange, call->txn, handler->owned, name)
                ? refuse_change(call, handler->kind, name, owner)
                : refuse_unknown(call, handler->kind, name);
@@ -268,7 +256,7 @@ enum error owned_check_put(struct api_call *call, const struct setting_handler *
     enum error error = owned_read_owner(call->txn, call->body, &stated, call->why);
 
     if (error == OK && !may_change(call, BYTES_NONE)) {
-        error = exists(call->txn, handler, call->name)
+        error = owned_exists(call->txn, handler->owned, call->name)
                     ? owned_check_change(call, handler, call->name)
                     : check_new(call, handler, stated);
     }

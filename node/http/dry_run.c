@@ -2,7 +2,6 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "node/access/owner_rights.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
@@ -108,38 +107,12 @@ void dry_run_preview(struct exchange *exchange, struct bytes command)
     }
 }
 
-static enum owned_kind owned_kind_of(const json_t *change)
-{
-    static const char *const nouns[] = {
-        [OWNED_GROUP] = "group",         [OWNED_ROBOT] = "robot",
-        [OWNED_WEBHOOK] = "webhook",     [OWNED_RETENTION] = "retention",
-        [OWNED_EXCEPTION] = "exception", [OWNED_PIPELINE] = "pipeline"};
-
-    for (size_t kind = OWNED_GROUP; kind < sizeof nouns / sizeof nouns[0]; kind++) {
-        if (bytes_equal_string(json_member_bytes(change, "kind"), nouns[kind])) {
-            return (enum owned_kind)kind;
-        }
-    }
-    return OWNED_NONE;
-}
-
-/* A new setting has no stored owner yet, but it holds only what the caller sent. */
-static bool is_of_team(const struct owner_reader *reader, const json_t *change)
-{
-    enum owned_kind kind = owned_kind_of(change);
-
-    return kind != OWNED_NONE &&
-           (bytes_equal_string(json_member_bytes(change, "action"), "add") ||
-            owner_reader_sees(reader, kind, json_member_bytes(change, "name")));
-}
-
 static bool is_visible(const struct exchange *exchange, struct catalog_txn *txn,
-                       const struct owner_reader *reader, const json_t *change)
+                       const json_t *change)
 {
     struct bytes repository = json_member_bytes(change, "repository");
 
-    return reader->reads_all || json_is_true(json_object_get(change, "is_own")) ||
-           is_of_team(reader, change) ||
+    return json_is_true(json_object_get(change, "is_own")) ||
            (repository.size > 0 && exchange_may_in(exchange, txn, ACTION_PULL, repository));
 }
 
@@ -148,18 +121,15 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
 {
     json_t *changes = json_array(), *warnings = json_array(), *change, *answer;
     struct catalog_txn txn;
-    struct owner_reader reader;
-    struct access_view view;
-    bool destroys = false;
+    bool sees_all, destroys = false;
     size_t i;
 
     more = more || json_is_true(json_object_get(difference, "more"));
     catalog_read(exchange->worker->catalog, &txn);
-    exchange_view_access(exchange, &txn, &view);
-    owner_reader_open(&reader, &view);
+    sees_all = exchange_may_in(exchange, &txn, ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE);
     json_array_foreach(json_object_get(difference, "changes"), i, change)
     {
-        if (!is_visible(exchange, &txn, &reader, change)) {
+        if (!sees_all && !is_visible(exchange, &txn, change)) {
             more = true;
             continue;
         }
@@ -169,7 +139,6 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
         (void)json_object_del(change, "is_own");
         json_array_append_new(changes, change);
     }
-    owner_reader_close(&reader);
     if (exchange_may_in(exchange, &txn, ACTION_ADMIN, BYTES_NONE)) {
         shortfalls_warn(&txn, difference, warnings);
         deny_rules_warn(&txn, difference, warnings);

@@ -114,26 +114,6 @@ void subject_show_deny(json_t *object, struct bytes grants)
 
 /* --- GET -------------------------------------------------------------------------------------- */
 
-/* through: the group, or "anonymous", that has the grant; empty: the subject itself. */
-static json_t *grant_json(const struct grant *grant, struct bytes through)
-{
-    json_t *object = json_pack("{s:o, s:o}", "repositories", json_of_text(grant->glob), "actions",
-                               action_names(grant->bits));
-
-    if (through.size > 0) {
-        json_object_set_new(
-            object, "through",
-            json_sprintf("%s" BYTES_FMT,
-                         bytes_equal_string(through, SUBJECT_ANONYMOUS) ? "" : SUBJECT_GROUP,
-                         BYTES_ARG(through)));
-    }
-    if ((grant->bits & (ACTION_ADMIN | GRANT_DENIES)) == ACTION_ADMIN &&
-        rights_match(grant->glob, grant->bits, BYTES_NONE)) {
-        json_object_set_new(object, "administers_cluster", json_true());
-    }
-    return object;
-}
-
 struct grant_listing {
     json_t *object;
     const struct owner_reader *reader; /* NULL: the subject itself asks, and sees all. */
@@ -153,7 +133,8 @@ static void append_grants(json_t *lists, struct bytes through, struct bytes gran
     GRANT_FOR_EACH (grant, grants) {
         const char *list = (grant.bits & GRANT_DENIES) != 0 ? "deny" : "grants";
 
-        json_array_append_new(json_object_get(lists, list), grant_json(&grant, through));
+        json_array_append_new(json_object_get(lists, list),
+                              grant_with_source_json(&grant, through));
     }
 }
 

@@ -8,6 +8,7 @@
 #include "base/text/document.h"
 #include "base/text/duration.h"
 #include "base/text/name.h"
+#include "node/access/owner_rights.h"
 #include "node/api/content/gc.h"
 #include "node/api/forms/pipeline_yaml.h"
 #include "node/api/operation.h"
@@ -73,8 +74,10 @@ struct showing {
     struct bytes actor, name;
     uint64_t now_ms;
     struct pipeline *in_force;
-    /* For administrators and approvers: warnings, and pending changes at all. */
+    /* For approvers, and for the cluster's administrators and auditors: warnings, and all pending
+     * changes. */
     bool is_whole;
+    struct access_view access;
 };
 
 static json_t *shown_document(const struct showing *showing, struct bytes text)
@@ -219,6 +222,27 @@ static json_t *pending_change_json(const struct showing *showing,
     return object;
 }
 
+/* A team sees what its leads have proposed. An administrator's change may also be about others. */
+static bool is_shown(const struct showing *showing, const struct waiting_change *pending)
+{
+    return showing->is_whole || (pending->change.is_delegated &&
+                                 owner_may_read(&showing->access, pending->change.owner));
+}
+
+/* revision NULL: the first that is shown. NULL if there is none. */
+static json_t *find_pending(const struct showing *showing, const struct digest *revision)
+{
+    struct waiting_change pending;
+
+    PENDING_CHANGE_FOR_EACH (pending, showing->txn, showing->name, showing->now_ms) {
+        if ((revision == NULL || digest_equal(revision, &pending.change.revision)) &&
+            is_shown(showing, &pending)) {
+            return pending_change_json(showing, &pending);
+        }
+    }
+    return NULL;
+}
+
 /* revision NULL: the new document or else the first pending change, with the revisions of all that
  * wait. NULL if there is none. */
 static json_t *find_change(const struct showing *showing, const struct digest *revision)
@@ -237,15 +261,14 @@ static json_t *find_change(const struct showing *showing, const struct digest *r
                                        object);
         }
         pipeline_yaml_add(object);
-    } else if (showing->is_whole &&
-               pending_change_find(txn, showing->name, revision, showing->now_ms, &pending)) {
-        object = pending_change_json(showing, &pending);
+    } else {
+        object = find_pending(showing, revision);
     }
     if (object != NULL && revision == NULL) {
         json_t *waiting = json_array();
 
-        if (showing->is_whole) {
-            PENDING_CHANGE_FOR_EACH (pending, txn, showing->name, showing->now_ms) {
+        PENDING_CHANGE_FOR_EACH (pending, txn, showing->name, showing->now_ms) {
+            if (is_shown(showing, &pending)) {
                 json_array_append_new(waiting, json_of_digest(&pending.change.revision));
             }
         }
@@ -273,8 +296,9 @@ enum error policy_change_get(struct api_call *call)
     if (api_load_pipeline(call, call->name, &showing.in_force) == OK) {
         const struct people_rule *rule = &showing.in_force->changes;
 
+        exchange_view_access(call->exchange, call->txn, &showing.access);
         showing.is_whole =
-            exchange_may(call->exchange, ACTION_ADMIN, BYTES_NONE) ||
+            owner_may_read(&showing.access, BYTES_NONE) ||
             (rule->min > 0 && approvers_include(call->txn, rule, call->actor) &&
              exchange_key_allows(call->exchange, call->txn, ACTION_APPROVE, BYTES_NONE));
         call->answer = find_change(&showing, wanted.size > 0 ? &revision : NULL);

@@ -87,7 +87,7 @@ void exception_describe_pending(struct catalog_txn *txn, struct bytes body, json
     json_object_set_new(object, "after", named_settings(&after));
 }
 
-/* As for a pipeline's other pending changes, only administrators and its voters may see them.
+/* As for a pipeline's other pending changes, its voters and the cluster's auditors may see them.
  * known: the earlier answers, by pipeline. */
 static bool may_see_votes(struct api_call *call, const json_t *name, json_t *known)
 {
@@ -95,7 +95,7 @@ static bool may_see_votes(struct api_call *call, const json_t *name, json_t *kno
     struct pipeline *pipeline = NULL;
 
     if (json_object_get(known, key) == NULL) {
-        bool may = exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE) ||
+        bool may = exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE) ||
                    (policy_load(call->txn, json_bytes(name), &pipeline, NULL) == OK &&
                     pipeline->changes.min > 0 &&
                     exchange_key_allows(call->exchange, call->txn, ACTION_APPROVE, BYTES_NONE) &&
@@ -112,18 +112,22 @@ static json_t *list_pending(struct api_call *call)
 {
     json_t *list = json_array(), *known = json_object();
     struct waiting_change pending;
+    struct access_view view;
 
+    exchange_view_access(call->exchange, call->txn, &view);
     PENDING_CHANGE_FOR_EACH (pending, call->txn, BYTES_NONE, agreed_time_ms(call->worker)) {
         struct outcome outcome = {.error = OK};
         struct exception_record exception;
         json_t *pipelines, *object;
+        bool is_of_team;
 
         if (pending.kind != COMMAND_EXCEPTION_PUT ||
             !exception_put_read(pending.body, &exception, &outcome)) {
             continue;
         }
         pipelines = pending_change_pipelines(&pending);
-        for (size_t i = json_array_size(pipelines); i-- > 0;) {
+        is_of_team = pending.change.is_delegated && owner_may_read(&view, pending.change.owner);
+        for (size_t i = json_array_size(pipelines); !is_of_team && i-- > 0;) {
             if (!may_see_votes(call, json_array_get(pipelines, i), known)) {
                 json_array_remove(pipelines, i);
             }

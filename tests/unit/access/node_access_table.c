@@ -164,6 +164,7 @@ static const struct expected {
     {DELETE, "/api/v1/holds/{id}", ACCESS_LOGIN},
     {GET, "/api/v1/holds/{id}/promotions", ACCESS_LOGIN},
     {POST, "/api/v1/quarantines", ACCESS_LOGIN},
+    {POST, "/api/v1/imports/check", ACCESS_LOGIN},
     {POST, "/api/v1/imports", ACCESS_ADMIN},   /* Fills a stage past its gates. */
     {POST, "/api/v1/exports", ACCESS_LOGIN},   /* The handler checks `pull` for each image. */
     {POST, "/api/v1/transfers", ACCESS_LOGIN}, /* The handler checks `push` for each name. */
@@ -186,6 +187,7 @@ static const struct expected {
     {POST, "/api/v1/access/subjects/{subject}", ACCESS_OWNER},
     /* On the next route, only administrators may ask about other users. */
     {GET, "/api/v1/access/explain", ACCESS_LOGIN},
+    {GET, "/api/v1/access/repository", ACCESS_LOGIN},
     {GET, "/api/v1/access/own", ACCESS_LOGIN},
     {GET, "/api/v1/access/shortfalls", ACCESS_AUDIT},
     {GET, "/api/v1/join-tokens", ACCESS_AUDIT},
