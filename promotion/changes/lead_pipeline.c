@@ -6,9 +6,14 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/webhook.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/listed_accounts.h"
 #include "promotion/policy/pipeline.h"
+#include "store/catalog/access/groups.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/leads.h"
+#include "store/catalog/name_set.h"
+
+#include <stdlib.h>
 
 /* --- what a pipeline uses of the cluster ------------------------------------------------------ */
 
@@ -27,8 +32,53 @@ static void add_gate_uses(const struct gate *gates, size_t n, json_t *uses)
     }
 }
 
+/* Is the subject a group that is, or contains, a group of another team? */
+static bool has_other_team(struct catalog_txn *txn, struct bytes subject, struct bytes owner)
+{
+    struct names groups = {.n = 0};
+    struct bytes name, member;
+    bool is_found = false;
+
+    if (owned_subject(subject, &name) == OWNED_GROUP) {
+        names_add(&groups, name);
+    }
+    for (size_t i = 0; i < groups.n && !is_found; i++) {
+        struct bytes other = catalog_owner(txn, OWNED_GROUP, names_at(&groups, i));
+        struct group_record group = {};
+
+        is_found = other.size > 0 && !bytes_equal(other, owner);
+        (void)!catalog_group(txn, names_at(&groups, i), &group);
+        NAME_FOR_EACH (member, group.members) {
+            if (owned_subject(member, &name) == OWNED_GROUP) {
+                names_add(&groups, name);
+            }
+        }
+    }
+    free(groups.more);
+    return is_found;
+}
+
+/* The other team's leads could no longer change their group's members. */
+static void add_group_uses(struct catalog_txn *txn, const struct pipeline *pipeline, json_t *uses)
+{
+    struct bytes owner = catalog_owner(txn, OWNED_PIPELINE, bytes_of_string(pipeline->name));
+    json_t *subjects = listed_subjects(pipeline->document), *unused;
+    const char *subject;
+
+    json_object_foreach(subjects, subject, unused)
+    {
+        if (has_other_team(txn, bytes_of_string(subject), owner)) {
+            json_array_append_new(uses, json_pack("[s, s]",
+                                                  "a group that has another owner, or "
+                                                  "contains such a group",
+                                                  subject));
+        }
+    }
+    json_decref(subjects);
+}
+
 /* Returns a new list. A pipeline that trusts a scanner also votes on that scanner's changes. */
-static json_t *uses_of(const struct pipeline *pipeline)
+static json_t *uses_of(struct catalog_txn *txn, const struct pipeline *pipeline)
 {
     json_t *uses = json_array(), *key;
     const char *id;
@@ -51,6 +101,7 @@ static json_t *uses_of(const struct pipeline *pipeline)
         }
         add_gate_uses(stage->gates, stage->n_gates, uses);
     }
+    add_group_uses(txn, pipeline, uses);
     return uses;
 }
 
@@ -64,10 +115,10 @@ static bool has_use(const json_t *uses, const json_t *use)
     return false;
 }
 
-static bool check_uses(const struct pipeline *in_force, const struct pipeline *pipeline,
-                       struct outcome *outcome)
+static bool check_uses(struct catalog_txn *txn, const struct pipeline *in_force,
+                       const struct pipeline *pipeline, struct outcome *outcome)
 {
-    json_t *before = uses_of(in_force), *after = uses_of(pipeline);
+    json_t *before = uses_of(txn, in_force), *after = uses_of(txn, pipeline);
 
     for (size_t i = 0; i < json_array_size(after) && outcome->error == OK; i++) {
         const json_t *use = json_array_get(after, i);
@@ -127,7 +178,7 @@ bool lead_pipeline_check(const struct command_context *context, const struct pip
         return lead_refuse(outcome, OWNED_PIPELINE, name, "it does not exist yet");
     }
     if (check_owner(context, in_force, pipeline, outcome) &&
-        check_uses(in_force, pipeline, outcome) && in_force->changes.min == 0 &&
+        check_uses(context->txn, in_force, pipeline, outcome) && in_force->changes.min == 0 &&
         !digest_equal(&in_force->revision, &pipeline->revision)) {
         (void)lead_refuse(outcome, OWNED_PIPELINE, name, "it has no vote on \"changes\"");
     }

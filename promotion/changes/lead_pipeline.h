@@ -4,8 +4,8 @@
 /* What a team's lead (store/catalog/config/leads.h) may propose for a pipeline. An administrator
  * must have created it, and given it its owner and a vote on "changes". Its stages and receipts
  * stay within the owner. It gets no new use of what all teams share: the nodes' secrets, the
- * scanners and the remotes. The team's own voters cannot allow that, because the lead may be one of
- * them. */
+ * scanners, the remotes and other teams' groups. The team's own voters cannot allow that, because
+ * the lead may be one of them. */
 
 struct command_context;
 struct outcome;

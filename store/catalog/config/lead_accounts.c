@@ -6,11 +6,14 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/leads.h"
+#include "store/catalog/glob_pairs.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/table.h"
+#include "store/catalog/undo.h"
 
 #include <stdlib.h>
 
@@ -73,8 +76,9 @@ static void inherit_grants(struct inheritance *inherited, struct bytes grants)
         } else {
             inherited->has_power |= (actions & (ACTION_ADMIN | ACTION_APPROVE)) != 0;
             inherited->is_denied |=
+                !repository_glob_covers(inherited->owner, grant.glob) &&
                 (pattern_refusals_of_subject(context->txn, context->actor, grant.glob) & actions) !=
-                0;
+                    0;
         }
     }
 }
@@ -148,27 +152,42 @@ static bool may_be_actor(const struct command_context *context, struct bytes mem
             bytes_equal(catalog_person(txn, member), catalog_person(txn, context->actor)));
 }
 
-static bool check_move(const struct command_context *context, const struct ownership *setting,
-                       struct bytes group, struct bytes entering, struct outcome *outcome)
+struct moving {
+    const struct command_context *context;
+    const struct ownership *setting;
+    struct outcome *outcome;
+    /* The last group that was asked about, because thousands of members may enter the same. */
+    struct bytes group;
+    struct inheritance inherited;
+};
+
+/* entering: the member, or empty if it leaves. */
+static bool check_move(struct moving *moving, struct bytes group, struct bytes entering)
 {
-    struct inheritance inherited = {context, setting->owner};
+    const struct ownership *setting = moving->setting;
+    struct inheritance *inherited = &moving->inherited;
+    struct outcome *outcome = moving->outcome;
     struct group_subject text;
 
-    inherit_group(&inherited, group);
-    inherit_all(&inherited, subject_of_group(group, &text));
-    if (!check_grants(&inherited, setting, outcome)) {
+    if (!bytes_equal(group, moving->group)) {
+        moving->group = group;
+        *inherited = (struct inheritance){moving->context, setting->owner};
+        inherit_group(inherited, group);
+        inherit_all(inherited, subject_of_group(group, &text));
+    }
+    if (!check_grants(inherited, setting, outcome)) {
         return false;
     }
     if (setting->kind == OWNED_ROBOT) { /* It was deleted, so it gains and decides nothing. */
         return true;
     }
-    if (inherited.has_deny_rule) {
+    if (inherited->has_deny_rule) {
         return refuse(setting, "it is in a group that has a deny rule", outcome);
     }
-    if (inherited.is_listed_outside) {
+    if (inherited->is_listed_outside) {
         return refuse(setting, "it is in a group that a pipeline of somebody else lists", outcome);
     }
-    if (inherited.is_listed && entering.size > 0 && may_be_actor(context, entering)) {
+    if (inherited->is_listed && entering.size > 0 && may_be_actor(moving->context, entering)) {
         return refuse(setting,
                       "its members have a say in a pipeline: a lead can add other people to it, "
                       "but not an own account or a group",
@@ -187,25 +206,41 @@ static bool has_name(const struct names *names, struct bytes name)
     return false;
 }
 
-bool lead_may_move_member(const struct command_context *context, const struct ownership *setting,
-                          struct bytes member, struct bytes former, struct outcome *outcome)
+/* change: a record of TABLE_MEMBERSHIPS. */
+static bool check_member(struct moving *moving, const struct undo_change *change)
 {
     struct names before = {.n = 0}, after = {.n = 0};
     bool may_move = true;
 
-    if (former.size > 0) {
-        names_add_list(&before, former, SUBJECT_MAX, TABLE_MEMBERSHIPS);
+    if (change->existed) {
+        names_add_list(&before, change->old, SUBJECT_MAX, TABLE_MEMBERSHIPS);
     }
-    subject_listing_groups(context->txn, member, &after);
+    subject_listing_groups(moving->context->txn, change->key, &after);
     for (size_t i = 0; i < before.n && may_move; i++) {
         may_move = has_name(&after, names_at(&before, i)) ||
-                   check_move(context, setting, names_at(&before, i), BYTES_NONE, outcome);
+                   check_move(moving, names_at(&before, i), BYTES_NONE);
     }
     for (size_t i = 0; i < after.n && may_move; i++) {
         may_move = has_name(&before, names_at(&after, i)) ||
-                   check_move(context, setting, names_at(&after, i), member, outcome);
+                   check_move(moving, names_at(&after, i), change->key);
     }
     free(before.more);
     free(after.more);
     return may_move;
+}
+
+bool lead_may_move_members(const struct command_context *context, const struct ownership *setting,
+                           size_t start, struct outcome *outcome)
+{
+    const struct undo *undo = &context->txn->catalog->undo;
+    struct moving moving = {context, setting, outcome};
+    struct undo_change change;
+
+    for (size_t end = undo->changes.size; end > start && undo_change_at(undo, end, &change);
+         end = change.start) {
+        if (change.table == TABLE_MEMBERSHIPS && !check_member(&moving, &change)) {
+            return false;
+        }
+    }
+    return true;
 }

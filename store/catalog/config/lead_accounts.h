@@ -19,9 +19,9 @@ bool lead_may_take_name(const struct command_context *context, const struct owne
 /* A robot was changed or deleted, or has got a key. */
 bool lead_may_control_robot(const struct command_context *context, const struct ownership *robot,
                             struct outcome *outcome);
-/* A subject has entered or left groups, because the setting was changed or deleted. former: its
- * record of TABLE_MEMBERSHIPS before, or empty. */
-bool lead_may_move_member(const struct command_context *context, const struct ownership *setting,
-                          struct bytes member, struct bytes former, struct outcome *outcome);
+/* Members may have entered or left groups, because the setting was changed or deleted. start: the
+ * size of the undo records before the command. */
+bool lead_may_move_members(const struct command_context *context, const struct ownership *setting,
+                           size_t start, struct outcome *outcome);
 
 #endif

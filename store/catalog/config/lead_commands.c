@@ -222,21 +222,11 @@ static bool judge_account(const struct judging *judging, const struct ownership 
                           bool is_new)
 {
     const struct command_context *context = judging->context;
-    struct undo_change change;
+    struct outcome *outcome = judging->outcome;
 
-    if ((is_new && !lead_may_take_name(context, setting, judging->outcome)) ||
-        (setting->kind == OWNED_ROBOT &&
-         !lead_may_control_robot(context, setting, judging->outcome))) {
-        return false;
-    }
-    CHANGE_FOR_EACH(change, judging)
-    {
-        if (change.table == TABLE_MEMBERSHIPS &&
-            !lead_may_move_member(context, setting, change.key, change.old, judging->outcome)) {
-            return false;
-        }
-    }
-    return true;
+    return (!is_new || lead_may_take_name(context, setting, outcome)) &&
+           (setting->kind != OWNED_ROBOT || lead_may_control_robot(context, setting, outcome)) &&
+           lead_may_move_members(context, setting, judging->start, outcome);
 }
 
 static bool judge_tables(const struct judging *judging)

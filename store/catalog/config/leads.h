@@ -41,7 +41,7 @@ bool setting_change_check(const struct command_context *context,
                           struct outcome *outcome);
 
 /* Fails the outcome with ERROR_DENIED, and returns false. reason continues "only an administrator
- * of the cluster can change the group NAME, because ". */
+ * of the cluster can make this change to group NAME, because ". */
 [[gnu::format(printf, 4, 5)]]
 bool lead_refuse(struct outcome *outcome, enum owned_kind kind, struct bytes name,
                  const char *reason, ...);

@@ -2,6 +2,7 @@
 
 #include "base/json.h"
 #include "promotion/policy/policy_change.h"
+#include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/config/bundle.h"
@@ -69,6 +70,19 @@ static void assert_owner(void **state, enum owned_kind kind, const char *name, c
     if (!is_right) {
         fail_msg("the owner of %s is not \"%s\"", name, owner);
     }
+}
+
+static void add_directory(struct catalog_fixture *fixture)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_provider_put(&command, &id, text_of("root"),
+                         &(struct identity_provider){.name = text_of("corp"),
+                                                     .kind = PROVIDER_DIRECTORY,
+                                                     .settings = text_of("{}"),
+                                                     .secret = text_of("s")});
+    assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
 /* --- the rule --------------------------------------------------------------------------------- */
@@ -157,15 +171,8 @@ static void test_leads__stay_within_the_owner(void **state)
 static void test_leads__cannot_touch_what_an_administrator_has_widened(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
 
-    command_provider_put(&command, &id, text_of("root"),
-                         &(struct identity_provider){.name = text_of("corp"),
-                                                     .kind = PROVIDER_DIRECTORY,
-                                                     .settings = text_of("{}"),
-                                                     .secret = text_of("s")});
-    assert_int_equal(fixture_apply(fixture, &command), OK);
+    add_directory(fixture);
     team_prepare(fixture, "group g pull:** @" WEB ";robot r pull:** @" WEB ";webhook w " WEB
                           " secret @" WEB ";map staff;own group staff @" WEB);
     IS_DENIED("ann", "group g", "not within");
@@ -174,6 +181,11 @@ static void test_leads__cannot_touch_what_an_administrator_has_widened(void **st
     IS_DENIED("ann", "regrant r", "not within");
     IS_DENIED("ann", "webhook w " WEB, "secret");
     IS_DENIED("ann", "resend w", "secret");
+    team_prepare(fixture, "retention old ** @" WEB ";exception e base/** @" WEB);
+    IS_DENIED("ann", "delete retention old", "not within");
+    IS_DENIED("ann", "retention old dev/web/a", "not within");
+    IS_DENIED("ann", "delete exception e", "not within");
+    IS_DENIED("ann", "exception e prod/web/a", "not within");
     IS_DENIED("ann", "group staff pull:" WEB, "directory");
     IS_DENIED("ann", "map other", "directory");
     IS_DENIED("ann", "delete group staff", "group-mappings");
@@ -219,6 +231,24 @@ static void test_leads__take_no_name_that_others_trust(void **state)
     IS_DENIED("ann", "rotate trivy", "scanner");
     IS_DENIED("ann", "robot r push:dev/web/db", "database");
     DOES("ann", "robot r push:dev/web/d*");
+    IS_DENIED("ann", "group anonymous", "reserved");
+    IS_DENIED("ann", "robot anonymous", "reserved");
+}
+
+static void test_leads__take_no_name_that_deny_rules_wait_for(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    add_directory(fixture);
+    command_external_put(&command, &id, text_of("node/1"),
+                         &(struct external_identity){.provider = text_of("corp"),
+                                                     .id = text_of("1"),
+                                                     .user = text_of("zoe")});
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    team_prepare(fixture, "user zoe !pull:**;delete user zoe");
+    IS_DENIED("ann", "robot zoe", "reserved");
 }
 
 static void test_leads__use_what_other_groups_lend(void **state)
@@ -328,7 +358,10 @@ static void test_owners__keep_other_teams_out_of_a_pipeline(void **state)
 {
     IS_DENIED("root", "pipeline qa group:pay-devs", "another owner");
     IS_DENIED("root", "pipeline qa sam " REPORTER("pay-ci") " @" WEB, "another owner");
-    IS_DENIED("ann", "pipeline web group:pay-devs", "another owner");
+    IS_DENIED("root", "pipeline web group:pay-devs", "another owner");
+    IS_DENIED("ann", "pipeline web sam " REPORTER("pay-ci"), "another owner");
+    DOES("ann", "group inner - group:pay-devs;group outer - group:inner");
+    IS_DENIED("ann", "pipeline web group:outer", "contains such a group");
     IS_DENIED("root", "own group security @" PAY, "another owner");
     DOES("root", "pipeline qa group:pay-devs " REPORTER("pay-ci") " @" PAY);
     IS_DENIED("root", "own pipeline qa @", "another owner");
@@ -348,7 +381,11 @@ static void test_owners__need_the_newest_level(void **)
     shop_user(&fixture, "root", "**", ACTION_ADMIN);
     assert_int_equal(team_apply(&fixture, "root", "group g - - @" WEB), ERROR_INVALID);
     assert_int_equal(team_apply(&fixture, "alice", "group g"), ERROR_INVALID);
-    assert_int_equal(team_apply(&fixture, "root", "group g"), OK);
+    team_prepare(&fixture, "user ann admin:" WEB ";pipeline qa group:voters");
+    shop_announce(&fixture, 1, LEVEL_12);
+    shop_announce(&fixture, 2, LEVEL_12);
+    assert_int_equal(team_apply(&fixture, "ann", "group g"), OK);
+    assert_int_equal(team_apply(&fixture, "ann", "group voters"), ERROR_DENIED);
     fixture_end(&fixture);
 }
 
@@ -464,6 +501,9 @@ static void test_votes__cannot_widen_a_pipeline(void **state)
               "'soak','min':'1h'}," HOOK("a", "theirs") "]}]",
               "webhook");
     PROPOSES("ann", "pipeline web dave 'gates':[" HOOK("a", "ours") "]");
+    PROPOSES("root", "pipeline web sam 'receipts':'log/all'");
+    VOTES("sam", true, OK);
+    IS_DENIED("ann", "pipeline web sam", "log/all is not within");
     team_prepare(*state, "own pipeline web @prod/web/**");
     IS_DENIED("ann", "pipeline web sam", "dev/web/* is not within");
 }
@@ -519,6 +559,7 @@ int main(void)
         TEAM_TEST(test_leads__are_limited_by_deny_rules_and_keys),
         TEAM_TEST(test_leads__get_the_one_owner_that_fits),
         TEAM_TEST(test_leads__take_no_name_that_others_trust),
+        TEAM_TEST(test_leads__take_no_name_that_deny_rules_wait_for),
         TEAM_TEST(test_leads__use_what_other_groups_lend),
         TEAM_TEST(test_leads__decide_no_power_through_nested_groups),
         TEAM_TEST(test_leads__give_themselves_no_vote),
