@@ -1,5 +1,6 @@
 #include "cli/promotion/plan_items.h"
 
+#include "base/bytes.h"
 #include "cli/answers.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
@@ -92,6 +93,14 @@ const json_t *cli_plan_first_item(const json_t *promotion, size_t *others)
 
 /* --- printing --------------------------------------------------------------------------------- */
 
+static struct cli_tag_move move_of(const char *repository, const json_t *item, const json_t *tag)
+{
+    return (struct cli_tag_move){.repository = repository,
+                                 .tag = cli_text(tag, "name"),
+                                 .from = {cli_text(tag, "expect"), cli_text(tag, "expect_version")},
+                                 .to = {cli_text(item, "digest"), cli_text(item, "version")}};
+}
+
 /* Say where the item's tags move. Below the table, which has only digests, shows_all is false, and
  * only the channels that move between versions are printed. */
 static void print_tag_moves(const json_t *item, bool shows_all)
@@ -100,12 +109,8 @@ static void print_tag_moves(const json_t *item, bool shows_all)
     char text[CLI_TAG_MOVE_TEXT_MAX];
 
     for (size_t i = 0; i < json_array_size(tags); i++) {
-        const json_t *tag = json_array_get(tags, i);
-        const struct cli_tag_move move = {
-            .repository = cli_text(item, "target"),
-            .tag = cli_text(tag, "name"),
-            .from = {cli_text(tag, "expect"), cli_text(tag, "expect_version")},
-            .to = {cli_text(item, "digest"), cli_text(item, "version")}};
+        const struct cli_tag_move move =
+            move_of(cli_text(item, "target"), item, json_array_get(tags, i));
 
         if (shows_all || (strcmp(move.tag, move.to.version) != 0 &&
                           (move.from.version[0] != '\0' || move.to.version[0] != '\0'))) {
@@ -197,6 +202,14 @@ static size_t print_entering_briefly(const json_t *promotion)
     return n_left_out;
 }
 
+static void print_left_out(size_t n)
+{
+    if (n > 0) {
+        cli_line("%zu unchanged image%s not shown: to see all, add -o wide", n,
+                 n == 1 ? " is" : "s are");
+    }
+}
+
 void cli_plan_print_items(const json_t *promotion)
 {
     size_t n_left_out = 0;
@@ -208,8 +221,111 @@ void cli_plan_print_items(const json_t *promotion)
     }
     print_leaving(promotion);
     print_effects(promotion);
-    if (n_left_out > 0) {
-        cli_line("%zu unchanged image%s not shown: to see all, add -o wide", n_left_out,
-                 n_left_out == 1 ? " is" : "s are");
+    print_left_out(n_left_out);
+}
+
+/* --- a set of services ------------------------------------------------------------------------ */
+
+static bool is_for(const json_t *entry, const char *target)
+{
+    return strcmp(cli_text(entry, "target"), target) == 0;
+}
+
+bool cli_plan_is_set(const json_t *promotion)
+{
+    const json_t *items = json_object_get(promotion, "items"), *item;
+    size_t i;
+
+    json_array_foreach(items, i, item)
+    {
+        if (!is_for(item, cli_text(json_array_get(items, 0), "target"))) {
+            return true;
+        }
     }
+    return false;
+}
+
+/* One line with all tags of the image. */
+static void print_image_of_service(const json_t *item)
+{
+    char text[CLI_TAG_MOVE_TEXT_MAX];
+    struct buffer line;
+    const json_t *tag;
+    size_t i;
+
+    buffer_init(&line, 65536);
+    json_array_foreach(json_object_get(item, "tags"), i, tag)
+    {
+        const struct cli_tag_move move = move_of(NULL, item, tag);
+
+        buffer_print(&line, "%s%s", i > 0 ? ", " : "", cli_tag_move_text(&move, text));
+    }
+    cli_line("  %s", has_tags(item) ? buffer_string(&line) : short_digest(item, "digest", text));
+    buffer_release(&line);
+}
+
+static bool has_failures(const json_t *gates, const char *target)
+{
+    for (size_t i = 0; i < json_array_size(gates); i++) {
+        if (cli_find(json_object_get(json_array_get(gates, i), "failures"), "target", target) !=
+            NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void print_failures(const json_t *gates, const char *target)
+{
+    const json_t *gate, *failure;
+    size_t i, k;
+
+    json_array_foreach(gates, i, gate)
+    {
+        json_array_foreach(json_object_get(gate, "failures"), k, failure)
+        {
+            if (is_for(failure, target)) {
+                cli_line("  gate %s: %s", cli_text(gate, "id"), cli_text(failure, "detail"));
+            }
+        }
+    }
+}
+
+static void print_service(const json_t *promotion, const char *target)
+{
+    const json_t *effect = cli_find(json_object_get(promotion, "releases"), "repository", target);
+    const json_t *item;
+    size_t i;
+
+    if (effect != NULL && !is_achieved(promotion)) {
+        cli_line("%s: %s", target, cli_text(effect, "summary"));
+    } else {
+        cli_line("%s", target);
+    }
+    json_array_foreach(json_object_get(promotion, "items"), i, item)
+    {
+        if (is_for(item, target)) {
+            print_image_of_service(item);
+        }
+    }
+    print_failures(json_object_get(promotion, "gates"), target);
+}
+
+void cli_plan_print_services(const json_t *promotion)
+{
+    const json_t *items = json_object_get(promotion, "items"), *item;
+    size_t i, n_left_out = 0;
+
+    json_array_foreach(items, i, item)
+    {
+        const char *target = cli_text(item, "target");
+
+        if (is_left_out(item) && !has_failures(json_object_get(promotion, "gates"), target)) {
+            n_left_out++;
+        } else if (cli_find(items, "target", target) == item) {
+            print_service(promotion, target);
+        }
+    }
+    print_leaving(promotion);
+    print_left_out(n_left_out);
 }

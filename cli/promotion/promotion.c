@@ -117,6 +117,52 @@ static void print_gates(const json_t *gates)
     }
 }
 
+/* A copy of a gate whose failures were printed with the services, which does not repeat them. It
+ * sets *lacks_steps if it leaves out a step that is a command for one image. */
+static json_t *gate_of_set(const json_t *gate, bool *lacks_steps)
+{
+    const json_t *failures = json_object_get(gate, "failures"), *failure;
+    json_t *copy = json_deep_copy(gate), *steps = json_array();
+    size_t i;
+
+    json_array_foreach(failures, i, failure)
+    {
+        if (strstr(cli_text(failure, "fix"), cli_text(failure, "digest")) != NULL) {
+            *lacks_steps = true;
+        } else if (!json_list_has(steps, json_member_bytes(failure, "fix"))) {
+            json_array_append(steps, json_object_get(failure, "fix"));
+        }
+    }
+    json_object_set_new(copy, "detail",
+                        json_sprintf("see the %zu line%s above", i, i == 1 ? "" : "s"));
+    json_object_set_new(copy, "fixes", steps);
+    (void)json_object_del(copy, "fix");
+    return copy;
+}
+
+/* is_by_service: cli_plan_print_services() has printed the failures of the gates. */
+static void print_gate_table(const json_t *promotion, const json_t *gates, bool is_by_service)
+{
+    const char *id = json_member_string(promotion, "id");
+    json_t *copies = json_array(), *gate;
+    bool lacks_steps = false;
+    size_t i;
+
+    json_array_foreach(gates, i, gate)
+    {
+        json_array_append_new(copies, is_by_service && json_object_get(gate, "failures") != NULL
+                                          ? gate_of_set(gate, &lacks_steps)
+                                          : json_incref(gate));
+    }
+    print_gates(copies);
+    if (lacks_steps && id != NULL) {
+        cli_line("-> for the command that each image needs, run: caisson why %s", id);
+    } else if (lacks_steps) {
+        cli_line("-> for the command that each image needs, add -o json");
+    }
+    json_decref(copies);
+}
+
 void cli_promotion_print_gates(const json_t *promotion)
 {
     const json_t *gates = json_object_get(promotion, "gates");
@@ -311,7 +357,8 @@ static void print_end(const json_t *promotion)
     cli_promotion_print_summary(promotion);
 }
 
-void cli_promotion_print(const json_t *promotion)
+/* is_by_service: see cli_plan_print_services(). */
+static void print_in_full(const json_t *promotion, bool is_by_service)
 {
     static const struct cli_column columns[] = {
         {"PROMOTION", "id", .absent = "(dry run)"},
@@ -321,6 +368,7 @@ void cli_promotion_print(const json_t *promotion)
         {"REQUESTED BY", "requester"},
         {},
     };
+    const json_t *gates = json_object_get(promotion, "gates");
     struct cli_table table;
 
     if (cli_wants_data()) {
@@ -348,11 +396,19 @@ void cli_promotion_print(const json_t *promotion)
     }
     print_links(promotion);
     printf("\n");
-    cli_plan_print_items(promotion);
+    (is_by_service ? cli_plan_print_services : cli_plan_print_items)(promotion);
     printf("plan %s\n\n", cli_text(promotion, "plan_hash"));
     cli_promotion_print_services(promotion);
-    cli_promotion_print_gates(promotion);
+    if (json_array_size(gates) > 0) {
+        print_gate_table(promotion, gates, is_by_service);
+        printf("\n");
+    }
     print_end(promotion);
+}
+
+void cli_promotion_print(const json_t *promotion)
+{
+    print_in_full(promotion, false);
 }
 
 /* Gates that pass are left out, except for scans, whose sentence names the exceptions that were
@@ -371,11 +427,12 @@ void cli_promotion_print_result(const json_t *promotion)
 {
     const char *id = cli_text_or(promotion, "id", "(dry run)");
     bool is_dry_run = json_member_string(promotion, "id") == NULL;
+    bool is_by_service = cli_plan_is_set(promotion) && !is_rollback(promotion) && !cli_wants_wide();
     json_t *gates, *gate;
     size_t i;
 
     if (!cli_is_brief()) {
-        cli_promotion_print(promotion);
+        print_in_full(promotion, is_by_service);
         return;
     }
     if (is_rollback(promotion)) {
@@ -385,7 +442,7 @@ void cli_promotion_print_result(const json_t *promotion)
                  cli_text(promotion, "to"));
     }
     print_links(promotion);
-    cli_plan_print_items(promotion);
+    (is_by_service ? cli_plan_print_services : cli_plan_print_items)(promotion);
     gates = json_array();
     json_array_foreach(json_object_get(promotion, "gates"), i, gate)
     {
@@ -395,7 +452,7 @@ void cli_promotion_print_result(const json_t *promotion)
     }
     if (json_array_size(gates) > 0) {
         printf("\n");
-        print_gates(gates);
+        print_gate_table(promotion, gates, is_by_service);
     }
     json_decref(gates);
     print_end(promotion);

@@ -19,7 +19,8 @@ constexpr int CLI_DIGEST_SHORT = 19; /* "sha256:" and twelve digits. */
 /* Print a promotion as text, as data, or for -q its id. */
 void cli_promotion_print(const json_t *promotion);
 /* Print a promotion that was just requested. A terminal gets only what moves, the gates that do not
- * simply pass, and the summary. Otherwise this is the same as cli_promotion_print(). */
+ * simply pass, and the summary. Otherwise this is the same as cli_promotion_print(). Without -o
+ * wide, several services are printed by cli_plan_print_services(). */
 void cli_promotion_print_result(const json_t *promotion);
 /* What the stage's record says against the promotion's images, borrowed from it; NULL: nothing. */
 const char *cli_promotion_warning(const json_t *promotion);

@@ -26,8 +26,9 @@ const char *cli_tag_move_text(const struct cli_tag_move *move, char text[CLI_TAG
     char from[CLI_DIGEST_SHORT + 1], to[CLI_DIGEST_SHORT + 1];
     bool is_same = strcmp(move->from.digest, move->to.digest) == 0;
 
-    snprintf(text, CLI_TAG_MOVE_TEXT_MAX, "%s %s: %s %s %s", move->repository, move->tag,
-             is_same ? "already" : name_of(move, &move->from, from), is_same ? "at" : "->",
-             name_of(move, &move->to, to));
+    snprintf(text, CLI_TAG_MOVE_TEXT_MAX, "%s%s%s: %s %s %s",
+             move->repository != NULL ? move->repository : "", move->repository != NULL ? " " : "",
+             move->tag, is_same ? "already" : name_of(move, &move->from, from),
+             is_same ? "at" : "->", name_of(move, &move->to, to));
     return text;
 }

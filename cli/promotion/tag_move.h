@@ -7,7 +7,8 @@ constexpr int CLI_TAG_MOVE_TEXT_MAX = 768;
 
 /* All texts are borrowed. An unknown version is "", and so is the digest of an absent tag. */
 struct cli_tag_move {
-    const char *repository, *tag;
+    const char *repository; /* NULL: the line begins with the tag. */
+    const char *tag;
     struct cli_tag_image {
         const char *digest, *version;
     } from, to;

@@ -19,6 +19,7 @@
 #include "promotion/views/approval_advice.h"
 #include "promotion/views/evidence_advice.h"
 #include "promotion/views/gate_urls.h"
+#include "promotion/views/image_failures.h"
 #include "promotion/views/topic.h"
 #include "promotion/wording/migrations/remedy.h"
 #include "promotion/wording/sentence.h"
@@ -267,6 +268,28 @@ void view_add_advice(struct catalog_txn *txn, const struct promotion *promotion,
             approval_advice_add(&input, shows_members, view);
         } else if (input.gate != NULL && gate_is_about_evidence(input.gate)) {
             evidence_advice_add(txn, pipeline, promotion, outcome, view);
+        }
+    }
+    pipeline_release(pipeline);
+}
+
+void view_add_failures(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                       json_t *gates)
+{
+    struct gate_input input = {txn, NULL, NULL, promotion, now_ms};
+    struct pipeline *pipeline = NULL;
+    json_t *view;
+    size_t i;
+
+    if (policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
+        input.stage = pipeline_stage(pipeline, promotion->to);
+    }
+    json_array_foreach(gates, i, view)
+    {
+        input.gate =
+            gate_named(input.stage, json_member_bytes(view, "id"), json_member_bytes(view, "type"));
+        if (input.gate != NULL && json_object_get(view, "fix") != NULL) {
+            image_failures_add(&input, view);
         }
     }
     pipeline_release(pipeline);

@@ -58,6 +58,10 @@ void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
  * shows_members: the caller may see all users and the members of groups. Not to be stored. */
 void view_add_advice(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
                      const struct evaluation *evaluation, bool shows_members, json_t *gates);
+/* Add "failures" (promotion/views/image_failures.h) to those of the gates of view_gates() that do
+ * not pass. This decides them again for each image. */
+void view_add_failures(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,
+                       json_t *gates);
 /* A sentence for users: the promotion's state, and the next step. */
 json_t *view_summary(const struct promotion *promotion, const struct evaluation *evaluation);
 /* "ready", "evaluating", "awaiting_approval", "blocked", "superseded" or "closed". */

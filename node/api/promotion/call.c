@@ -30,6 +30,7 @@
 #include "promotion/lifecycle/commands.h"
 #include "promotion/lifecycle/repetition.h"
 #include "promotion/record/promotion.h"
+#include "promotion/views/view.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
@@ -271,6 +272,12 @@ void promotion_call_write_answer(struct promotion_call *call, struct catalog_txn
     const char *code;
     unsigned status = status_of(call, promotion, evaluation, &code);
 
+    /* With one image, the gates' own texts say everything. */
+    if (promotion->state == PROMOTION_OPEN && promotion->n_items > 1 &&
+        promotion_is_all_visible(call->exchange, txn, promotion)) {
+        view_add_failures(txn, promotion, agreed_time_ms(exchange_worker(call->exchange)),
+                          json_object_get(document, "gates"));
+    }
     if (call->kind == CALL_CREATE && !call->body.is_dry_run && promotion->state == PROMOTION_OPEN) {
         add_identical(txn, promotion, document);
     }

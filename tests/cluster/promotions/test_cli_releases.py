@@ -7,6 +7,7 @@ import uuid
 
 import pytest
 
+from accounts import new_user
 from api import put_json
 from pipelines import new_approver
 from terminal import Terminal
@@ -159,6 +160,39 @@ def test_a_terminal_shows_only_what_moves_and_what_is_missing(cluster, new_shop)
     lines = shown("approve", image, env={**shop.env, "CAISSON_USER": ann[0], "CAISSON_PASSWORD": ann[1]})
     assert lines[0] == move and asked["plan_hash"] not in " ".join(lines), lines
     assert ["SERVICE", "WAS", "BECOMES", "CHANGE"] in [line.split() for line in lines], lines
+
+
+def test_a_set_names_each_service_once_with_all_that_it_lacks(cluster, new_shop):
+    checks = [{"name": name, "reporter": cluster.admin[0]} for name in ("e2e", "load")]
+    shop = new_shop(gates=[{"id": "tests", "type": "status", "contexts": checks},
+                           {"id": "size", "type": "size", "maxImage": "1GiB"},
+                           {"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
+    reports = {"api": {"e2e": "success", "load": "success"}, "cart": {"e2e": "success"}, "mail": {},
+               "till": {"load": "failure"}, "web": {"load": "success"}}
+    lacks = {"api": [], "cart": ["load"], "mail": ["e2e", "load"], "till": ["e2e", "load"], "web": ["e2e"]}
+    for service, states in reports.items():
+        shop.push(service, "1.0")
+        for check, state in states.items():
+            shop("check", "create", f"{shop.dev}/{service}:1.0", "--context", check, "--state", state)
+    words = ["promote", *(f"{shop.dev}/{service}:1.0" for service in reports), "--tag", "1.0", "--tag", "stable"]
+    outputs = [shop(*words, "--dry-run", code=2).stdout, shop(*words, code=2).stdout]
+    with Terminal(*words, env=shop.env) as terminal:
+        outputs.append(terminal.wait(2))
+    for text in outputs:
+        assert [text.count(f"/{service}") for service in reports] == [1] * 5, text
+        blocks = dict(re.findall(rf"^{shop.prod}/(\w+).*\n((?:  .*\n)+)", text, re.M))
+        assert {service: re.findall(r"check (\w+)", block) for service, block in blocks.items()} == lacks, text
+        assert all("stable: absent -> 1.0" in block for block in blocks.values()) and "-> 4eyes: " in text, text
+    asked = shop.json(*words, code=2)
+    assert f"caisson why {asked['id']}" in outputs[1]
+    assert shop("why", asked["id"], code=2).stdout.count("--context") == 5
+    assert "BECOMES" in shop(*words, "-o", "wide", code=2).stdout
+
+    # Whoever sees only some of the images learns nothing about the others.
+    reader = new_user(cluster, "reader" + shop.name, ["pull"], f"{shop.dev}/web")
+    seen = cluster.call(1, f"/api/v1/promotions/{asked['id']}", auth=reader)
+    assert seen.status == 200 and b"/web" in seen.body and b"/till" not in seen.body, seen
+    shop("promotion", "cancel", asked["id"])
 
 
 def test_a_repeated_request_follows_the_open_promotion(cluster, new_shop):
