@@ -12,6 +12,8 @@ info:
 
     The path parameter `name` is a repository. Send all of its slashes either unchanged or as %2F.
 
+    Responses in PEM, gzip or YAML also list application/octet-stream, so that generated clients return their bytes.
+
     Except for GET, HEAD and OPTIONS, browser requests from a page on another website are rejected with 403 CROSS_SITE.
     A body field that is unknown or has the wrong type is rejected with 400, and the error identifies the field.
     x-caisson-right is the permission that an operation requires. docs/reference/api.md explains the permissions.
@@ -134,7 +136,9 @@ paths:
       responses:
         '200':
           description: The certificate
-          content: {application/x-pem-file: {schema: {type: string}}}
+          content:
+            application/x-pem-file: {schema: {type: string}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Errors'}
   /cli/{file}:
     get:
@@ -183,7 +187,9 @@ paths:
       responses:
         '200':
           description: The file
-          content: {'*/*': {schema: {type: string, format: binary}}}
+          content:
+            '*/*': {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         '304': {description: The file has the digest in If-None-Match}
         default: {$ref: '#/components/responses/Errors'}
   /.well-known/acme-challenge/{token}:
@@ -323,7 +329,7 @@ paths:
       summary: List the current CA for connections between nodes, and former CAs that are still trusted
       operationId: listCas
       tags: [Cluster]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The newest first
@@ -445,7 +451,7 @@ paths:
       summary: Show the bucket
       operationId: getBucket
       tags: [Storage]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The bucket's settings and state. Returns 404 if the cluster has no bucket
@@ -925,7 +931,7 @@ paths:
       summary: Get the leader's garbage collection state, with settings, results and expired leases
       operationId: getGc
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
@@ -1133,7 +1139,7 @@ paths:
       summary: List the retention rules
       operationId: listRetention
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: review
       responses:
         '200':
           description: All rules
@@ -1150,7 +1156,7 @@ paths:
       summary: Get a retention rule
       operationId: getRetention
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: review
       responses:
         '200': {description: The rule, content: {application/json: {schema: {$ref: '#/components/schemas/Retention'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -1158,7 +1164,7 @@ paths:
       summary: Create or replace a retention rule
       operationId: putRetention
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: owner
       parameters: [{$ref: '#/components/parameters/unset'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/RetentionPut'}}}}
       responses:
@@ -1179,7 +1185,7 @@ paths:
       summary: Remove a retention rule
       operationId: deleteRetention
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: owner
       responses:
         '202': {$ref: '#/components/responses/Waiting'}
         '204': {description: Removed}
@@ -1189,7 +1195,7 @@ paths:
       summary: List the tags that retention rules would remove now
       operationId: previewRetention
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: review
       parameters:
         - {name: retention, in: query, schema: {type: string}, description: Only tags that this rule removes}
         - {name: without, in: query, schema: {type: string}, description: As if this rule were deleted}
@@ -1202,7 +1208,7 @@ paths:
       summary: Preview the tags that retention would remove with this rule
       operationId: previewRetentionRule
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: review
       parameters:
         - {name: retention, in: query, schema: {type: string}, description: Only tags that this rule removes}
         - {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 10000}}
@@ -1216,7 +1222,7 @@ paths:
       summary: Preview many retention rules, each as if it alone had been put
       operationId: previewRetentionRules
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: review
       requestBody:
         required: true
         content:
@@ -1592,7 +1598,7 @@ paths:
       summary: Export all cluster settings
       operationId: getConfig
       tags: [Settings]
-      x-caisson-right: admin
+      x-caisson-right: review
       parameters:
         - {name: kind, in: query, schema: {type: string}, description: 'Only this kind, such as remote, with form, documents and yaml. Not pipeline or gc'}
       responses:
@@ -1605,6 +1611,7 @@ paths:
                 required: [revision, settings]
                 properties:
                   revision: {type: integer, description: Changes with every change of a setting}
+                  partial: {type: boolean, description: Present if the caller may read only some settings}
                   settings: {$ref: '#/components/schemas/Settings'}
                   form:
                     type: object
@@ -1623,7 +1630,7 @@ paths:
       summary: Compare settings with the cluster's settings, or apply them
       operationId: postConfig
       tags: [Settings]
-      x-caisson-right: admin
+      x-caisson-right: review
       parameters:
         - {name: as, in: query, schema: {type: string, enum: [documents]}, description: "Format before and after as in settings files, without defaults"}
       requestBody:
@@ -1635,8 +1642,11 @@ paths:
               required: [settings]
               properties:
                 settings: {$ref: '#/components/schemas/Settings'}
-                prune: {type: boolean, description: "Also remove entries that are missing from these lists. If a list is omitted, all its entries are kept"}
+                prune: {type: boolean, description: "Also remove entries that are missing from these lists, if their owner occurs in the request. If a list is omitted, all its entries are kept"}
                 revision: {type: integer, description: "The value from an earlier response. With it, the changes are applied atomically. Without it, they are only shown"}
+                digest: {type: string, description: 'That of the plan. With it, the request succeeds if the changes are still the same, even if revision is outdated'}
+                remove: {type: object, description: 'By list, the names of settings to remove, as in {"groups": ["web"]}'}
+                skipped: {type: object, description: 'Like settings. They are not applied, but their owners count for prune'}
       responses:
         '200':
           description: The changes, planned or made
@@ -1647,6 +1657,9 @@ paths:
                 required: [revision, changes]
                 properties:
                   revision: {type: integer}
+                  digest: {type: string, description: Identifies the planned changes}
+                  leftovers: {type: array, items: {type: object, required: [kind, name]}, description: Settings that the request lacks and that prune cannot remove}
+                  prunes_only: {type: array, items: {type: string}, description: 'If prune has spared settings, the owners that it covers. "" stands for the cluster'}
                   changes:
                     type: array
                     items:
@@ -1661,13 +1674,13 @@ paths:
                   kept: {type: array, items: {type: object}, description: "The kind, name and deny of settings that keep deny rules which the request omits"}
                   patterns:
                     type: array
-                    description: The repository patterns of the changed settings, if they have any
+                    description: The repository patterns of the changed settings that are probably mistakes
                     items:
                       type: object
                       required: [pattern, matches, warning, message]
                       properties:
                         pattern: {type: string}
-                        matches: {type: integer, nullable: true, description: 'The number of repositories; null: not counted'}
+                        matches: {type: integer, nullable: true, description: '0 or null'}
                         warning: {type: boolean, description: The pattern is probably a mistake}
                         message: {type: string}
         '202':
@@ -2025,7 +2038,7 @@ paths:
         pipeline with `changes` that has a stage which the pattern can match.
       operationId: putException
       tags: [Pipelines]
-      x-caisson-right: admin
+      x-caisson-right: owner
       parameters: [{$ref: '#/components/parameters/unset'}]
       requestBody:
         required: true
@@ -2044,7 +2057,7 @@ paths:
       summary: Delete an exception, and withdraw its pending change
       operationId: deleteException
       tags: [Pipelines]
-      x-caisson-right: admin
+      x-caisson-right: owner
       responses:
         '204': {description: The exception was deleted}
         default: {$ref: '#/components/responses/Errors'}
@@ -2053,7 +2066,7 @@ paths:
       summary: List the scanners
       operationId: getScanners
       tags: [Retention]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The scanners
@@ -2337,7 +2350,9 @@ paths:
       responses:
         '200':
           description: The list
-          content: {application/gzip: {schema: {type: string, format: binary}}}
+          content:
+            application/gzip: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Errors'}
     put:
       summary: Submit a package list, before the result that refers to it
@@ -2347,8 +2362,9 @@ paths:
       x-caisson-right: login
       requestBody:
         required: true
+        description: Compressed with gzip. The content type is ignored
         content:
-          application/gzip: {schema: {type: string, format: binary}}
+          application/octet-stream: {schema: {type: string, format: binary}}
       responses:
         '200':
           description: Its digest
@@ -2486,7 +2502,7 @@ paths:
       summary: List users and their permissions
       operationId: listUsers
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: audit
       parameters:
         - {name: n, in: query, description: "Maximum number of items. Without it, all are returned", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: Only names after this one, schema: {type: string}}
@@ -2508,7 +2524,7 @@ paths:
       summary: Get a user
       operationId: getUser
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The user
@@ -2556,7 +2572,7 @@ paths:
       summary: List groups
       operationId: listGroups
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: review
       parameters:
         - {name: n, in: query, description: "Maximum number of items. Without it, all are returned", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: Only names after this one, schema: {type: string}}
@@ -2578,7 +2594,7 @@ paths:
       summary: Get a group
       operationId: getGroup
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: review
       responses:
         '200': {description: The group, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -2586,7 +2602,7 @@ paths:
       summary: Create a group, or change the given fields
       operationId: putGroup
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: owner
       parameters: [{$ref: '#/components/parameters/liftDeny'}]
       requestBody:
         required: true
@@ -2595,6 +2611,7 @@ paths:
             schema:
               type: object
               properties:
+                owner: {$ref: '#/components/schemas/Owner'}
                 members: {type: array, items: {type: string}, description: 'Users, robots, and group:NAME for the members of another group'}
                 add_members: {type: array, items: {type: string}, description: Add these to the current members. Use instead of members}
                 remove_members: {type: array, items: {type: string}, description: Remove these from the current members. Returns 404 if one is not a member}
@@ -2608,7 +2625,7 @@ paths:
       summary: Remove a group without removing its members
       operationId: deleteGroup
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: owner
       responses:
         '204': {description: Removed}
         default: {$ref: '#/components/responses/Errors'}
@@ -2617,7 +2634,7 @@ paths:
       summary: List LDAP directories
       operationId: listDirectories
       tags: [Identity providers]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: All directories, without passwords
@@ -2634,7 +2651,7 @@ paths:
       summary: Get a directory
       operationId: getDirectory
       tags: [Identity providers]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200': {description: The directory, content: {application/json: {schema: {$ref: '#/components/schemas/Directory'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -2830,7 +2847,7 @@ paths:
       summary: List the gates and votes that cannot pass because there are too few eligible approvers
       operationId: listShortfalls
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The gates and votes
@@ -2865,13 +2882,42 @@ paths:
                         remedy: {type: string}
                         effect: {type: string, description: "How the gate misbehaves, if the setting does not work at any feature level"}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/access/repository:
+    get:
+      summary: List who can pull from a repository, push to it or approve promotions into it
+      description: Requires audit or admin on the repository, which need not exist
+      operationId: getRepositoryAccess
+      tags: [Users and rights]
+      x-caisson-right: login
+      parameters:
+        - {name: repository, in: query, required: true, schema: {type: string}}
+        - {$ref: '#/components/parameters/pageSize'}
+        - {name: after, in: query, description: Only names after this one, schema: {type: string}}
+      responses:
+        '200':
+          description: The enabled accounts that have more than anonymous, in order of their names
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [repository, pipeline, stage, accepts_pushes, open_to, anonymous, accounts]
+                properties:
+                  repository: {type: string}
+                  pipeline: {type: string, nullable: true}
+                  stage: {type: string, nullable: true}
+                  accepts_pushes: {type: boolean}
+                  open_to: {type: string, enum: [nobody, loopback, everybody], description: The open setting of the node}
+                  anonymous: {$ref: '#/components/schemas/RepositoryAccess'}
+                  accounts: {type: array, items: {$ref: '#/components/schemas/RepositoryAccess'}}
+                  next: {type: string, description: 'There are more: continue with after=next'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/subjects/{subject}:
     parameters: [{name: subject, in: path, required: true, schema: {type: string}, description: 'A user or robot, group:NAME or anonymous'}]
     get:
       summary: List a subject's permissions, including those from its groups
       operationId: getSubject
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: review
       parameters:
         - {name: account, in: query, schema: {type: string}, description: "If set to any value, the response for a user or robot includes account"}
       responses:
@@ -2881,7 +2927,7 @@ paths:
       summary: Add or revoke grants and deny rules
       operationId: changeSubject
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: owner
       requestBody:
         required: true
         content:
@@ -2898,7 +2944,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/keys:
     get:
-      summary: List your keys or, as an administrator, the keys of all users
+      summary: List your keys or, with audit on the cluster, the keys of other users
       operationId: listKeys
       tags: [Logins]
       x-caisson-right: login
@@ -2925,6 +2971,8 @@ paths:
                         expires: {type: string, format: date-time}
                         valid: {type: boolean, description: 'False once it has expired, and while its owner is disabled'}
                         ends_soon: {type: boolean, description: Present in the last three days of a key that was made for more than a day}
+                        last_used: {$ref: '#/components/schemas/LastUsed'}
+                        unused_since: {$ref: '#/components/schemas/UnusedSince'}
                         limits: {type: array, items: {$ref: '#/components/schemas/Binding'}}
         default: {$ref: '#/components/responses/Errors'}
     post:
@@ -3185,7 +3233,7 @@ paths:
       summary: List the issuers of tokens and certificates
       operationId: listIssuers
       tags: [Identity providers]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: All issuers
@@ -3282,7 +3330,7 @@ paths:
       summary: List the virtual repositories
       operationId: listVirtuals
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: All virtual repositories
@@ -3299,7 +3347,7 @@ paths:
       summary: Get a virtual repository
       operationId: getVirtual
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200': {description: The virtual repository, content: {application/json: {schema: {$ref: '#/components/schemas/Virtual'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -3368,7 +3416,7 @@ paths:
       summary: List the remotes (pull-through caches of other registries)
       operationId: listRemotes
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       parameters:
         - {$ref: '#/components/parameters/nodes'}
         - {name: probe, in: query, schema: {type: boolean}, description: "Let every node contact every upstream registry now, and add the results as \"nodes\" to each state"}
@@ -3390,7 +3438,7 @@ paths:
       summary: Get the settings and the state of a remote
       operationId: getRemote
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       parameters: [{$ref: '#/components/parameters/nodes'}]
       responses:
         '200': {description: The remote, content: {application/json: {schema: {$ref: '#/components/schemas/Remote'}}}}
@@ -3472,7 +3520,7 @@ paths:
       summary: List the digests that are blocked in a remote
       operationId: listDrops
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The digests
@@ -3602,7 +3650,7 @@ paths:
       summary: Send a webhook.test event, without storing it
       operationId: testWebhook
       tags: [Records]
-      x-caisson-right: admin
+      x-caisson-right: owner
       responses:
         '200':
           description: The outcome
@@ -3622,7 +3670,7 @@ paths:
       summary: List the mirrors, which fetch images from remotes on a schedule
       operationId: listMirrors
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: All mirrors
@@ -3639,7 +3687,7 @@ paths:
       summary: Get the settings and the state of a mirror
       operationId: getMirror
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200': {description: The mirror, content: {application/json: {schema: {$ref: '#/components/schemas/Mirror'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -3680,7 +3728,7 @@ paths:
       summary: Get the result of a mirror's last sync for each repository
       operationId: getMirrorStatus
       tags: [Remotes]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The last sync of each repository
@@ -3711,7 +3759,7 @@ paths:
       summary: List the trust rules with which jobs log in
       operationId: listTrust
       tags: [Identity providers]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: All rules
@@ -3805,7 +3853,7 @@ paths:
       summary: List robots and their keys
       operationId: listRobots
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: review
       parameters:
         - {name: n, in: query, description: "Maximum number of items. Without it, all are returned", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: Only names after this one, schema: {type: string}}
@@ -3827,7 +3875,7 @@ paths:
       summary: Get a robot
       operationId: getRobot
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: review
       responses:
         '200':
           description: The robot
@@ -3835,10 +3883,10 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
     put:
       summary: Create a robot with its first key
-      description: Change its grants in the same way as a user's
+      description: A key that a lead receives is valid for at most 90 days
       operationId: putRobot
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: owner
       requestBody:
         required: true
         content:
@@ -3847,6 +3895,7 @@ paths:
               type: object
               required: [person]
               properties:
+                owner: {$ref: '#/components/schemas/Owner'}
                 person: {type: string, description: The user who is responsible for it}
                 bindings: {type: array, items: {$ref: '#/components/schemas/Binding'}}
                 expires: {type: string, description: 'How long the key is valid: "90d" by default'}
@@ -3854,11 +3903,29 @@ paths:
         '201': {$ref: '#/components/responses/RobotKey'}
         '409': {$ref: '#/components/responses/Errors'}
         default: {$ref: '#/components/responses/Errors'}
+    patch:
+      summary: Change the given fields of a robot
+      operationId: updateRobot
+      tags: [Users and rights]
+      x-caisson-right: owner
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                owner: {$ref: '#/components/schemas/Owner'}
+                person: {type: string}
+                bindings: {type: array, items: {$ref: '#/components/schemas/Binding'}}
+      responses:
+        '200': {description: The robot, content: {application/json: {schema: {$ref: '#/components/schemas/Robot'}}}}
+        default: {$ref: '#/components/responses/Errors'}
     delete:
       summary: Remove a robot and its keys
       operationId: deleteRobot
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: owner
       responses:
         '204': {description: Removed}
         default: {$ref: '#/components/responses/Errors'}
@@ -3868,7 +3935,7 @@ paths:
       summary: Rotate a robot's key, and keep the old keys valid for a grace period
       operationId: rotateRobotKey
       tags: [Users and rights]
-      x-caisson-right: admin
+      x-caisson-right: owner
       requestBody:
         content:
           application/json:
@@ -4054,7 +4121,7 @@ paths:
       summary: List the valid join tokens, without their secrets
       operationId: listJoinTokens
       tags: [Cluster]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The tokens
@@ -4124,7 +4191,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/pipeline'}]
     get:
       summary: Get a pipeline document; its revision is the ETag
-      description: 'The url of a webhook gate ends with "/ (hidden)" after its host. A PUT of that text keeps the stored URL'
+      description: 'The url of a webhook gate ends with "/ (hidden)" after its host. A PUT of that text keeps the stored URL. The member owner is not part of the revision'
       operationId: getPipeline
       tags: [Pipelines]
       x-caisson-right: login
@@ -4137,7 +4204,7 @@ paths:
       summary: Create or replace a pipeline
       operationId: putPipeline
       tags: [Pipelines]
-      x-caisson-right: admin
+      x-caisson-right: owner
       parameters:
         - {name: If-Match, in: header, schema: {type: string}, description: The revision to replace}
         - {name: dry_run, in: query, schema: {type: string}, description: "Only check the document, and return its effect on open promotions"}
@@ -4153,7 +4220,7 @@ paths:
       description: Open promotions are cancelled. The request is rejected while a hold refers to the pipeline
       operationId: deletePipeline
       tags: [Pipelines]
-      x-caisson-right: admin
+      x-caisson-right: owner
       responses:
         '202': {$ref: '#/components/responses/Object'}
         '204': {description: Deleted}
@@ -4237,12 +4304,46 @@ paths:
         '200': {$ref: '#/components/responses/Object'}
         '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/imports/check:
+    post:
+      summary: Ask whether an import into a repository would be accepted
+      description: It changes nothing. The body may have 4 MiB
+      operationId: checkImport
+      tags: [Transfers]
+      x-caisson-right: login
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [repository]
+              properties:
+                repository: {type: string}
+                as_release: {type: boolean}
+                tags: {type: object, additionalProperties: {type: string}, description: The digest of each tag}
+                digests: {type: array, items: {type: string}}
+      responses:
+        '200':
+          description: The verdict
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [is_release, refusal, needs_vote, allows_sparse, untagged_limit]
+                properties:
+                  is_release: {type: boolean, description: 'The images must enter through /api/v1/imports, not by a push'}
+                  refusal: {type: string, nullable: true}
+                  needs_vote: {type: boolean}
+                  allows_sparse: {type: boolean, description: The node accepts an index with missing platforms}
+                  untagged_limit: {type: string, nullable: true, description: How long the repository keeps untagged images}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/imports:
     post:
       summary: Import images from another registry into a repository of a promotion-only stage
       description: >-
-        Copies all tags from another repository in the cluster, as one revision of the stage. The target repository must
-        never have had a tag. Freezes and quarantines (both 412) apply, as do the stage's rules for tags.
+        Copies the new and moved tags of another repository in the cluster, as one revision of the stage. This works until
+        the target's first promotion, rollback or withdrawal. Freezes and quarantines (both 412) apply, as do the stage's rules for tags.
       operationId: importIntoStage
       tags: [Transfers]
       x-caisson-right: admin
@@ -4256,7 +4357,9 @@ paths:
               properties:
                 from: {type: string, description: The repository that holds the images}
                 repository: {type: string}
+                untagged: {type: array, maxItems: 1000, items: {type: string}, description: The digests of untagged images in from}
       responses:
+        '200': {description: Nothing was new, content: {application/json: {schema: {type: object}}}}
         '201':
           description: The id of the revision's promotion
           content:
@@ -4541,7 +4644,7 @@ paths:
       summary: List the webhooks and their delivery lag
       operationId: listWebhooks
       tags: [Records]
-      x-caisson-right: admin
+      x-caisson-right: review
       responses:
         '200':
           description: All webhooks
@@ -4558,7 +4661,7 @@ paths:
       summary: Get a webhook
       operationId: getWebhook
       tags: [Records]
-      x-caisson-right: admin
+      x-caisson-right: review
       responses:
         '200': {description: The webhook, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -4566,7 +4669,7 @@ paths:
       summary: Create or replace a webhook
       operationId: putWebhook
       tags: [Records]
-      x-caisson-right: admin
+      x-caisson-right: owner
       description: A new webhook starts at the end of the event log. A replaced webhook keeps its position
       parameters: [{$ref: '#/components/parameters/unset'}]
       requestBody:
@@ -4576,6 +4679,7 @@ paths:
             schema:
               type: object
               properties:
+                owner: {$ref: '#/components/schemas/Owner'}
                 url: {type: string, description: "The receiver's URL. If you send the value that GET returns, which ends with \"/ (hidden)\", the stored URL is kept"}
                 url_secret: {type: string, description: A file in the nodes' webhook_secrets that contains the URL. Use instead of url}
                 format: {type: string, enum: [cloudevents, docker-registry, slack, teams, json], default: cloudevents}
@@ -4593,7 +4697,7 @@ paths:
       summary: Delete a webhook and discard its undelivered events
       operationId: deleteWebhook
       tags: [Records]
-      x-caisson-right: admin
+      x-caisson-right: owner
       responses:
         '204': {description: Deleted}
         default: {$ref: '#/components/responses/Errors'}
@@ -4603,7 +4707,7 @@ paths:
       summary: Resume a webhook's deliveries after an earlier or later event
       operationId: resendWebhook
       tags: [Records]
-      x-caisson-right: admin
+      x-caisson-right: owner
       requestBody:
         required: true
         content:
@@ -4934,7 +5038,9 @@ paths:
       responses:
         '200':
           description: CycloneDX JSON, compressed with gzip
-          content: {application/gzip: {schema: {type: string, format: binary}}}
+          content:
+            application/gzip: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/repositories/{name}/images/{digest}/values:
     parameters:
@@ -5030,7 +5136,7 @@ paths:
         Counting examines every blob, so a response can have fewer than n repositories, or none. Continue with last
       operationId: getUsage
       tags: [Images]
-      x-caisson-right: admin
+      x-caisson-right: audit
       parameters:
         - {name: repositories, in: query, description: 'A pattern such as dev/**; default: all', schema: {type: string}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
@@ -5069,7 +5175,9 @@ paths:
       responses:
         '200':
           description: An index whose charts have addresses with oci://
-          content: {application/yaml: {schema: {type: object}}}
+          content:
+            application/yaml: {schema: {type: object}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Errors'}
   /helm/{name}/index.yaml:
     parameters:
@@ -5083,14 +5191,16 @@ paths:
       responses:
         '200':
           description: The index
-          content: {application/yaml: {schema: {type: object}}}
+          content:
+            application/yaml: {schema: {type: object}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/caches:
     get:
       summary: List build caches and their usage
       operationId: getCaches
       tags: [Storage]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The caches
@@ -5180,7 +5290,7 @@ paths:
       summary: List aliases (old repository names that still work)
       operationId: getAliases
       tags: [Images]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The old names
@@ -5217,7 +5327,7 @@ paths:
         Overlaps exist only in data from earlier versions, and the stage takes precedence. At most 1,000 are listed
       operationId: getOverlaps
       tags: [Images]
-      x-caisson-right: admin
+      x-caisson-right: audit
       responses:
         '200':
           description: The overlaps
@@ -5287,7 +5397,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/unmatched-patterns:
     get:
-      summary: List the repository patterns in settings that match no repository
+      summary: List the repository patterns in settings that are probably mistakes
       description: Protective settings that can never match come first. At most 1,000 of them are listed, and 1,000 others
       operationId: getUnmatchedPatterns
       tags: [Settings]
@@ -6012,7 +6122,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/holds:
     get:
-      summary: List active freezes and quarantines
+      summary: List active and scheduled freezes, and quarantines
       operationId: listHolds
       tags: [Promotions]
       x-caisson-right: login
@@ -6070,9 +6180,11 @@ paths:
                 stage: {type: string}
                 repositories: {type: string, description: 'A pattern such as prod/**. Without any scope, everything is frozen; an empty scope is refused'}
                 reason: {type: string, maxLength: 512}
+                from: {type: string, format: date-time, description: 'The start of a scheduled freeze, from which for counts. A past time means now'}
                 until: {type: string, format: date-time}
                 for: {type: string, example: 4h}
       responses:
+        '200': {description: 'An identical freeze exists. This is that one, with repeated: true', content: {application/json: {schema: {$ref: '#/components/schemas/Hold'}}}}
         '201': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/holds/{id}:
@@ -6555,6 +6667,7 @@ components:
       type: object
       required: [retention, repositories, tags, stages, keep, changed, by]
       properties:
+        owner: {$ref: '#/components/schemas/Owner'}
         retention: {type: string}
         repositories: {type: array, items: {type: string}}
         tags: {type: array, items: {type: string}}
@@ -6568,6 +6681,7 @@ components:
       type: object
       required: [repositories, keep]
       properties:
+        owner: {$ref: '#/components/schemas/Owner'}
         retention: {type: string, description: 'The rule''s name, as in the address; a preview needs it'}
         repositories: {type: array, items: {type: string}, description: 'Patterns such as dev/**'}
         tags: {type: array, items: {type: string}, description: Patterns such as pr-*; by default all tags}
@@ -6718,6 +6832,7 @@ components:
       type: object
       required: [vulnerability, repositories, until, reason]
       properties:
+        owner: {$ref: '#/components/schemas/Owner'}
         name: {type: string}
         vulnerability: {type: string, description: One id such as CVE-2026-1111; it is stored in capitals}
         repositories: {type: string, description: 'A pattern; for a promotion, it must match the target repository'}
@@ -6743,6 +6858,7 @@ components:
       type: object
       required: [name, format, events, repositories, paused, state]
       properties:
+        owner: {$ref: '#/components/schemas/Owner'}
         name: {type: string}
         url: {type: string, description: 'Scheme and host; "/ (hidden)" stands for the rest'}
         url_secret: {type: string}
@@ -7083,14 +7199,19 @@ components:
         person: {type: string, description: "The person who owns this account; absent if it has no other owner"}
         person_removed: {type: boolean, description: 'In lists, as for a robot'}
         disabled: {type: boolean, description: 'In lists; present if its directory or issuer no longer confirms the person'}
+        last_used: {$ref: '#/components/schemas/LastUsed'}
+        unused_since: {$ref: '#/components/schemas/UnusedSince'}
         inherited: {$ref: '#/components/schemas/Inherited'}
     Robot:
       type: object
       required: [name, person, bindings, keys]
       properties:
+        owner: {$ref: '#/components/schemas/Owner'}
         name: {type: string}
         person: {type: string}
         person_removed: {type: boolean, description: Present if the person's account was removed or disabled}
+        last_used: {$ref: '#/components/schemas/LastUsed'}
+        unused_since: {$ref: '#/components/schemas/UnusedSince'}
         inherited: {$ref: '#/components/schemas/Inherited'}
         bindings: {type: array, items: {$ref: '#/components/schemas/Binding'}}
         deny: {type: array, items: {$ref: '#/components/schemas/Binding'}}
@@ -7105,6 +7226,10 @@ components:
               expires: {type: string, format: date-time}
               valid: {type: boolean}
               ends_soon: {type: boolean, description: Present if it is the newest key and expires soon or has expired}
+              last_used: {$ref: '#/components/schemas/LastUsed'}
+              unused_since: {$ref: '#/components/schemas/UnusedSince'}
+              receiver: {type: string, description: 'The lead who received the key, and who counts as builder and requester of what it does'}
+              pull_only: {type: boolean, description: 'With receiver. True while that account does not lead the robot''s team'}
     Inherited:
       type: object
       description: >-
@@ -7120,10 +7245,34 @@ components:
         bindings: {type: array, items: {$ref: '#/components/schemas/Binding'}}
         deny: {type: array, items: {$ref: '#/components/schemas/Binding'}}
         person: {type: string, description: "The person who owns this account; empty to remove the link"}
+    Owner:
+      type: string
+      description: >-
+        A pattern of repositories. Whoever has admin on all of it manages the setting. It is absent from a setting of
+        the cluster. A request that omits it keeps it, and "" removes it. Only an administrator of the cluster changes it
+    LastUsed:
+      type: string
+      format: date-time
+      nullable: true
+      description: The true last use may be up to 12 hours later. Absent below feature level 12, and from a single user
+    UnusedSince:
+      type: string
+      format: date-time
+      description: If last_used is null and the object is older than the recording of uses, the start of that recording
+    RepositoryAccess:
+      type: object
+      required: [name, kind, actions, grants, deny]
+      properties:
+        name: {type: string}
+        kind: {type: string, enum: [user, robot, trust, everybody]}
+        actions: {type: array, items: {type: string}, description: 'What the account can do there, after deny rules and the stage''s settings'}
+        grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
+        deny: {type: array, items: {$ref: '#/components/schemas/Grant'}}
     Group:
       type: object
       required: [name, members, bindings]
       properties:
+        owner: {$ref: '#/components/schemas/Owner'}
         inherited: {$ref: '#/components/schemas/Inherited'}
         name: {type: string}
         members: {type: array, items: {type: string}}
@@ -7162,6 +7311,8 @@ components:
             groups: {type: array, items: {type: string}}
             sources: {type: array, items: {type: string}, description: The directories and issuers that it is linked to}
             disabled: {type: boolean}
+            last_used: {$ref: '#/components/schemas/LastUsed'}
+            unused_since: {$ref: '#/components/schemas/UnusedSince'}
     Grant:
       type: object
       required: [repositories, actions]
@@ -7183,6 +7334,7 @@ components:
       type: object
       required: [name, number, revision, changed, by, document, change_waits]
       properties:
+        owner: {$ref: '#/components/schemas/Owner'}
         name: {type: string}
         number: {type: integer}
         revision: {type: string}
@@ -7195,6 +7347,10 @@ components:
             forwardOnly: {type: boolean, default: true, description: 'A repeated request undoes no release and no rollback. With false, the check history only warns'}
         yaml: {type: string, description: The document as caisson pipeline show prints it. Present only if it was requested}
         change_waits: {type: boolean, description: A change of it waits for approval}
+        standing:
+          type: object
+          description: By stage, how much the caller has to do with it. Commands without --pipeline choose by this
+          additionalProperties: {type: string, enum: [none, guest, reader, member]}
     Candidate:
       type: object
       required: [id, name, by, time, images, stages]
@@ -7400,6 +7556,12 @@ components:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion
           items: {type: string}
+        failures:
+          type: array
+          description: >-
+            Everything that the gate has against single images. Only for one open promotion of several images, all of
+            which the caller may see. Waiting for time or for a scan is not listed
+          items: {$ref: '#/components/schemas/ImageFailure'}
         scan:
           type: object
           description: Of the scans that the gate waits for, the one that will take longest. Only in explainPromotion
@@ -7416,6 +7578,16 @@ components:
           type: array
           description: Manifests of the signatures and attestations behind the result
           items: {type: string}
+    ImageFailure:
+      type: object
+      required: [repo, target, digest, code, detail, fix]
+      properties:
+        repo: {type: string}
+        target: {type: string}
+        digest: {type: string}
+        code: {type: string}
+        detail: {type: string}
+        fix: {type: string}
     ServiceChanges:
       type: object
       required: [pipeline, from, to, has_hidden, services]
@@ -7504,8 +7676,11 @@ components:
       properties:
         total: {type: integer}
         excepted: {type: integer, description: Only for added ones. How many of them exceptions cover}
-        counts: {type: object, description: By severity}
-        list: {type: array, items: {type: object}, description: Only for one service. The 1000 most severe}
+        counts: {$ref: '#/components/schemas/Severities'}
+        list: {type: array, items: {$ref: '#/components/schemas/ChangedFinding'}, description: Only for one service. The 1000 most severe}
+    ChangedFinding:
+      type: object
+      description: A vulnerability that a release adds or fixes
     ReleaseState:
       type: object
       required: [state, reason, summary, promotion, revision]
@@ -7643,65 +7818,75 @@ components:
         reports:
           type: array
           description: If there are no reports, the counts are meaningless
-          items:
-            type: object
-            required: [platform, scanner, signer, time, is_deleted]
-            properties:
-              signer: {type: string, description: 'A key of the pipeline, or a scanner of the registry'}
-              is_attached: {type: boolean, description: False for the result of a scanner of the registry}
-              attachment: {type: string, description: 'With advisories, the id of an attached report'}
-              is_too_large: {type: boolean, description: 'Only if it was refused for its size, so that its counts are meaningless'}
-              counts: {$ref: '#/components/schemas/Severities'}
-              nothing: {type: string, nullable: true, description: Why the scanner found nothing to scan}
-              outcome: {$ref: '#/components/schemas/ScanOutcome'}
-              incomplete:
-                type: array
-                description: What the scanner could not check
-                items:
-                  type: object
-                  required: [reason, text]
-                  properties:
-                    reason: {type: string, enum: [unidentified_archives, unread_system, unsupported_system, end_of_life, unknown_layers, unsupported_language, old_worker]}
-                    text: {type: string}
-              database_time: {type: string, format: date-time, nullable: true}
-              system: {type: string, nullable: true, description: 'Such as debian 12.1; not of attached reports'}
-              packages: {type: integer, description: Absent for attached reports}
-        failures: {type: array, items: {type: object, required: [platform, signer, time, cause]}, description: Scans whose last tries failed}
+          items: {$ref: '#/components/schemas/ScanReport'}
+        failures: {type: array, items: {$ref: '#/components/schemas/FailedScan'}, description: Scans whose last tries failed}
         waiting: {type: integer, description: Scans of its platforms that have no result or failure yet}
         unscanned: {type: array, items: {type: string}, description: Platforms without a report}
         absent: {type: array, items: {type: string}, description: 'Those of them that the repository does not have, as when a remote has not fetched them'}
         unverified: {type: integer, description: 'Attachments that are not verified yet, which may be newer reports'}
-        refused: {type: array, items: {type: object, required: [platform, digest, cause]}, description: 'Attachments whose report was refused and is not replaced yet, at most one for each manifest; is_cut is set too'}
+        refused: {type: array, items: {$ref: '#/components/schemas/RefusedReport'}, description: 'Attachments whose report was refused and is not replaced yet, at most one for each manifest; is_cut is set too'}
         has_scanner: {type: boolean, description: 'Only without reports. Whether a scanner of the registry covers the repository'}
         is_cut: {type: boolean, description: 'Some reports are too long, or too many, to read'}
         is_unreadable: {type: boolean, description: 'The findings of a result could not be loaded now, so the list and the counts may be short; is_cut is set too'}
         list:
           type: array
           description: Most severe first, and up to 7 MiB. A finding that several reports have is listed once
-          items:
-            type: object
-            required: [vulnerability, package, version, severity, is_fixable, fixed_in]
-            properties:
-              aliases: {type: array, items: {type: string}, description: Its other IDs}
-              purl: {type: string, nullable: true, description: The package URL}
-              paths: {type: array, items: {type: string}, description: 'Up to 1,000 places of the package'}
-              more_paths: {type: integer, description: 'The number of the others, if there are any'}
-              title: {type: string, description: 'With advisories. Like score and url, only if it differs from that of its ID there'}
-              score: {type: number}
-              url: {type: string}
-              platforms: {type: array, items: {type: string}, description: Those of an index in which it was found}
-              exception: {$ref: '#/components/schemas/FindingException'}
+          items: {$ref: '#/components/schemas/ReportedFinding'}
         advisories: {allOf: [{$ref: '#/components/schemas/Advisories'}], description: Only on request. Those of this page of the list}
         last: {type: string, nullable: true, description: Pass this value to get the next page of the list. Null on the last page}
+    ScanReport:
+      type: object
+      required: [platform, scanner, signer, time, is_deleted]
+      properties:
+        signer: {type: string, description: 'A key of the pipeline, or a scanner of the registry'}
+        is_attached: {type: boolean, description: False for the result of a scanner of the registry}
+        attachment: {type: string, description: 'With advisories, the id of an attached report'}
+        is_too_large: {type: boolean, description: 'Only if it was refused for its size, so that its counts are meaningless'}
+        counts: {$ref: '#/components/schemas/Severities'}
+        nothing: {type: string, nullable: true, description: Why the scanner found nothing to scan}
+        outcome: {$ref: '#/components/schemas/ScanOutcome'}
+        incomplete:
+          type: array
+          description: What the scanner could not check
+          items: {$ref: '#/components/schemas/ScanGap'}
+        database_time: {type: string, format: date-time, nullable: true}
+        system: {type: string, nullable: true, description: 'Such as debian 12.1; not of attached reports'}
+        packages: {type: integer, description: Absent for attached reports}
+    FailedScan:
+      type: object
+      required: [platform, signer, time, cause]
+    RefusedReport:
+      type: object
+      required: [platform, digest, cause]
+    ScanGap:
+      type: object
+      required: [reason, text]
+      properties:
+        reason: {type: string, enum: [unidentified_archives, unread_system, unsupported_system, end_of_life, unknown_layers, unsupported_language, old_worker]}
+        text: {type: string}
+    ReportedFinding:
+      type: object
+      required: [vulnerability, package, version, severity, is_fixable, fixed_in]
+      properties:
+        aliases: {type: array, items: {type: string}, description: Its other IDs}
+        purl: {type: string, nullable: true, description: The package URL}
+        paths: {type: array, items: {type: string}, description: 'Up to 1,000 places of the package'}
+        more_paths: {type: integer, description: 'The number of the others, if there are any'}
+        title: {type: string, description: 'With advisories. Like score and url, only if it differs from that of its ID there'}
+        score: {type: number}
+        url: {type: string}
+        platforms: {type: array, items: {type: string}, description: Those of an index in which it was found}
+        exception: {$ref: '#/components/schemas/FindingException'}
     Advisories:
       type: object
       description: What reports say about vulnerabilities, by id. Each field is present only if the report has it
-      additionalProperties:
-        type: object
-        properties:
-          title: {type: string, description: 'Or the start of the description, up to 160 bytes'}
-          score: {type: number, description: The CVSS base score}
-          url: {type: string, description: Always begins with https}
+      additionalProperties: {$ref: '#/components/schemas/Advisory'}
+    Advisory:
+      type: object
+      properties:
+        title: {type: string, description: 'Or the start of the description, up to 160 bytes'}
+        score: {type: number, description: The CVSS base score}
+        url: {type: string, description: Always begins with https}
     ImagePlace:
       type: object
       description: The fields after repository are present if that is in a stage, unless the caller has no login
@@ -8018,6 +8203,7 @@ components:
         kind: {type: string, enum: [freeze, quarantine, automatic]}
         owner: {type: string, enum: [cluster, team], description: Only administrators of the cluster can lift a hold of the cluster}
         may_lift: {type: boolean, description: 'In the list of holds: whether the caller can lift it'}
+        scheduled: {type: boolean, description: 'Present until a scheduled freeze starts, at since'}
         platforms: {type: array, items: {type: string}, description: 'In the list of holds, for the quarantine of an index: up to 256 of the platforms that it covers and that the caller may read'}
     AuditEntry:
       type: object

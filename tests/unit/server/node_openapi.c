@@ -1,5 +1,6 @@
-/* docs/openapi.yaml says what is served: every call of the API is in it, and nothing else. It and
- * docs/reference/api.md name the right that the router asks for. */
+/* docs/openapi.yaml says what is served: every call of the API is in it, and nothing else. It names
+ * the right that the router asks for. docs/reference/api.md repeats some of those rights, and has
+ * those of the calls that the document does not describe. */
 
 #include "node/api/openapi.h"
 #include "node/core/route.h"
@@ -199,24 +200,26 @@ static bool right_fits(enum access access, const char *right)
     return false;
 }
 
-static void check_right(const json_t *paths, const char *page, const struct route *route,
+/* Returns whether the page has the call. */
+static bool check_right(const json_t *paths, const char *page, const struct route *route,
                         const char *method)
 {
     const json_t *operation = json_object_get(json_object_get(paths, route->pattern), method);
     const char *described = json_string_value(json_object_get(operation, "x-caisson-right"));
-    char right[16];
+    const char *right;
+    char on_page[16];
 
-    find_right(page, method, route->pattern, right);
-    if (!right_fits(route->access, right)) {
-        fail_msg(
-            "docs/reference/api.md has the right '%s' for %s %s, which the router does not ask for",
-            right, method, route->pattern);
+    find_right(page, method, route->pattern, on_page);
+    right = is_described(route->pattern) ? described : on_page;
+    if (right == NULL || !right_fits(route->access, right)) {
+        fail_msg("%s has the right '%s' for %s %s, which the router does not ask for",
+                 right == on_page ? "docs/reference/api.md" : "docs/openapi.yaml",
+                 right != NULL ? right : "", method, route->pattern);
+    } else if (on_page[0] != '\0' && strcmp(on_page, right) != 0) {
+        fail_msg("docs/reference/api.md: the right of %s %s is not '%s' as in docs/openapi.yaml",
+                 method, route->pattern, right);
     }
-    if (is_described(route->pattern) && (described == NULL || strcmp(described, right) != 0)) {
-        fail_msg(
-            "docs/openapi.yaml: x-caisson-right of %s %s is not '%s' as in docs/reference/api.md",
-            method, route->pattern, right);
-    }
+    return on_page[0] != '\0';
 }
 
 static void test_rights__are_those_of_the_router(void **)
@@ -231,8 +234,8 @@ static void test_rights__are_those_of_the_router(void **)
         for (route = routes_of_clients[i]; route->pattern != NULL; route++) {
             for (k = 0; k < METHODS_N; k++) {
                 if ((route->methods & methods[k].method) != 0) {
-                    check_right(json_object_get(document, "paths"), page, route, methods[k].name);
-                    n_served++;
+                    n_served += check_right(json_object_get(document, "paths"), page, route,
+                                            methods[k].name);
                 }
             }
         }
