@@ -8,7 +8,7 @@
 
 /* Who may read and change the settings of an owner (store/catalog/config/owners.h). An empty owner
  * is the cluster. Lists, exports and plans ask this. Whether a change takes effect is decided by
- * owners_check(). The view needs a catalog. */
+ * store/catalog/config/lead_commands.h. The view needs a catalog. */
 
 /* Does the caller have audit or admin on the cluster, or on all of the owner's pattern? */
 bool owner_may_read(const struct access_view *view, struct bytes owner);

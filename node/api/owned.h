@@ -47,7 +47,7 @@ bool owned_changes_owner(const struct api_call *call, enum owned_kind kind);
 
 /* These admit a request to one setting before its handler reads anything. To a caller who may not
  * read all settings, one that is hidden gives the same ERROR_NOT_FOUND as one that is missing.
- * Whether a change takes effect is still decided by owners_check(). */
+ * Whether a change takes effect is still decided by store/catalog/config/lead_commands.h. */
 
 enum error owned_check_read(struct api_call *call, const struct setting_handler *handler,
                             struct bytes name);

@@ -96,7 +96,7 @@ static enum error robot_view(struct api_call *call)
 {
     struct owner_reader reader;
 
-    json_decref(call->answer); /* That of account_put(). */
+    json_decref(call->answer); /* After a PATCH, account_put() has set one. */
     owned_open_reader(call, &reader);
     call->answer = show_robot(call, &reader, call->name);
     owner_reader_close(&reader);

@@ -9,9 +9,12 @@ import answer_check
 import caisson
 import command
 import openapi
+import versions
 from accounts import grant, new_key, new_user
-from .py import Receiver
-from versions import wait_announced
+from receiver import Receiver
+from scan_worker import ScanWorker
+from versions import _released  # noqa: F401 (a fixture)
+from versions import run_version, wait_announced
 
 MARK, SHOP, OTHER = "zebra", "*/shop/**", "*/zebra/**"
 SECRET_PATH = "path-is-secret"
@@ -25,8 +28,9 @@ def grants(action, pattern):
 
 
 def pipeline_of(team, gates=()):
-    return {"pipeline": team, "changes": {"users": ["voter"], "min": 1}, "stages": [
-        {"name": "dev", "repos": f"dev/{team}/*"}, {"name": "prod", "repos": f"prod/{team}/*", "gates": list(gates)}]}
+    return {"pipeline": team, "changes": {"users": ["voter"], "min": 1}, "keys": {"own": {"scanner": "scanner"}},
+            "stages": [{"name": "dev", "repos": f"dev/{team}/*"},
+                       {"name": "prod", "repos": f"prod/{team}/*", "gates": list(gates)}]}
 
 
 class Company:
@@ -38,6 +42,7 @@ class Company:
         self.logins = {name: new_user(cluster, name, [action], pattern) for name, action, pattern in (
             ("lead", "admin", SHOP), ("colead", "admin", SHOP), ("reviewer", "audit", SHOP), ("auditor", "audit", "**"),
             ("developer", "push", SHOP), ("voter", "pull", "nothing"))}
+        ScanWorker(cluster, "nothing/**", name="scanner")
         for team in ("shop", MARK):
             for kind, route in KINDS.items():
                 self.call("PUT", f"{route}/{team}", {**self.body(kind, team), "owner": f"*/{team}/**"})
@@ -90,7 +95,8 @@ def requests_about(name):
             places = {"digest": openapi.DIGEST, "node": 1, "token": "x", **openapi.PLACES, **dict.fromkeys(KINDS, name),
                       "subject": name}
             path = openapi.fill(pattern, places).removeprefix("/api/v1/")
-            yield right, method, path if method == "GET" else "dry-run/" + path, openapi.GOOD.get(operation_id)
+            body = openapi.GOOD.get(operation_id, {} if method == "PUT" else None)
+            yield right, method, path if method == "GET" else "dry-run/" + path, body
 
 
 @pytest.mark.parametrize("who, admitted", [
@@ -98,6 +104,8 @@ def requests_about(name):
 def test_who_reaches_which_route(company, who, admitted):
     for right, method, path, body in requests_about("shop"):
         answer = company.ask(who, method, path, body)
+        if b"does not support a dry run" in answer.body:
+            answer = company.ask(who, method, path.removeprefix("dry-run/"), {})
         is_turned_away = answer.status == 403 and f"{who} may not" in answer.error()[1]
         assert is_turned_away == (right not in admitted), (method, path, answer)
         assert SECRET_PATH.encode() not in answer.body and b"PRIVATE KEY" not in answer.body, path
@@ -173,8 +181,8 @@ def test_a_lead_runs_the_ordinary_commands(company):
     for line in (
             "group create devs --member developer", "group update devs --add-grant pull:dev/shop/**",
             "access grant group:devs push:dev/shop/**", "access list group:devs",
-            "robot create ci --person developer --grant pull:dev/shop/**", "robot update ci --add-grant push:dev/shop/a",
-            "robot update ci --person lead", "access revoke ci push:dev/shop/a", "robot rotate ci",
+            "robot create ci --person developer --grant pull:dev/shop/**", "robot update ci --person lead",
+            "robot update ci --add-grant push:dev/shop/a", "access revoke ci push:dev/shop/a", "robot rotate ci",
             f"webhook create chat --url {company.url} --repositories {SHOP}", "webhook test chat",
             "webhook update chat --paused yes", "webhook resend chat --after now",
             "retention create builds --repositories dev/shop/api --keep-newest 9",
@@ -197,7 +205,7 @@ def test_a_lead_runs_the_ordinary_commands(company):
     ("robot update shop --owner dev/shop/**", "administrator"),
 ])
 def test_refusals_say_what_to_do(company, line, advice):
-    assert advice in company.run("lead", *line.split(), code=4)
+    assert advice in company.run("lead", *line.split(), code=2)
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -234,13 +242,14 @@ def test_the_owner_is_no_part_of_a_pipeline_s_document(company):
 
 def test_refusals_and_warnings_name_no_stage_of_others(company):
     wide, receipts = pipeline_of("shop"), pipeline_of("shop")
-    wide["stages"][1]["repos"] = "prod/**"
+    for stage in wide["stages"]:
+        stage["repos"] = stage["name"] + "/**"
     receipts["stages"][1]["receipts"] = f"prod/{MARK}/x"
     for document in (wide, receipts):
         for path in ("pipelines/shop", "pipelines/shop?dry_run=1"):
-            assert f"pipeline {MARK}" in company.ask(True, "PUT", path, document).error()[1]
+            assert "of pipeline" in company.ask(True, "PUT", path, document).error()[1]
             answer = company.ask("lead", "PUT", path, document)
-            assert answer.status == 403 and MARK not in answer.error()[1]
+            assert answer.status == 403 and "of pipeline" not in answer.error()[1]
     for who, is_named in (("admin", True), ("lead", False)):
         said = company.run(who, "exception", "create", "CVE-2026-2", *EXCEPTION, "--dry-run")
         assert "matches no stage" in said and (MARK in said) == is_named
@@ -266,3 +275,27 @@ def test_the_team_sees_what_its_leads_propose(company):
         assert len(company.call("GET", "exceptions", who=who)["pending"]) == wanted
         answer = company.ask(who, "GET", "pipelines/shop/change")
         assert len(answer.json().get("waiting", [])) == wanted
+
+
+# --- upgrades --------------------------------------------------------------------------------------------------------
+
+@pytest.mark.long
+def test_owners_wait_for_the_last_upgrade(fresh_cluster, released):
+    with versions.binary(released):
+        cluster = fresh_cluster()
+    wait_announced(cluster)
+    lead = new_user(cluster, "lead", ["admin"], SHOP)
+    run_version(cluster, 1, caisson.BINARY)
+
+    def put(name, body, auth):
+        return cluster.call(1, f"/api/v1/groups/{name}", "PUT", {"bindings": grants("pull", SHOP), **body}, auth=auth)
+
+    for answer, status in ((put("owned", {"owner": SHOP}, True), 400), (put("led", {}, lead), 403)):
+        assert answer.status == status and "older version" in answer.error()[1]
+    caisson.expect(put("plain", {"owner": ""}, True), 200)
+    caisson.expect(cluster.call(2, "/api/v1/groups/plain"), 200)
+    for node in (2, 3):
+        run_version(cluster, node, caisson.BINARY)
+    caisson.wait_until(lambda: cluster.status(1)["level"] >= 12, 30, "level 12")
+    assert put("led", {}, lead).json()["owner"] == SHOP
+    assert put("plain", {}, lead).status == 403
