@@ -1,18 +1,9 @@
 #include "cli/pattern_note.h"
 
 #include "base/json.h"
-#include "cli/output.h"
 #include "cli/report.h"
 
 #include <stdio.h>
-#include <unistd.h>
-
-static bool hides_counts;
-
-void cli_hide_pattern_counts(void)
-{
-    hides_counts = isatty(STDERR_FILENO) != 1;
-}
 
 void cli_print_pattern_note(const json_t *note)
 {

@@ -8,8 +8,5 @@
 /* Print a warning on stderr, unless this process has printed it already, as for a dry run before
  * the change. note is borrowed, and may be NULL. */
 void cli_print_pattern_note(const json_t *note);
-/* For a command whose whole output is a new key: print only warnings, unless stderr is a terminal.
- * Scripts that capture both streams would take a note for a part of the key. */
-void cli_hide_pattern_counts(void);
 
 #endif

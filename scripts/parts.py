@@ -115,7 +115,7 @@ VARIATIONS = named("""
     test_names test_nested_indexes test_open test_products test_promotion_files test_reasons test_release_stories
     test_remote_downloads test_remote_stages test_rollback_preview test_saved_files test_scan_blobs test_scan_intake
     test_scan_queue test_scan_search test_scan_tools test_setup_python test_sign_on_providers test_stage_diff
-    test_stage_images test_startup test_tagging_habits test_team_holds test_test_scripts test_tools
+    test_stage_images test_startup test_tagging_habits test_team_files test_team_holds test_test_scripts test_tools
     test_trusted_root test_two_teams test_unused_features test_version_number test_visible test_warnings
     test_webhook_settings test_zone_status""")
 UNIT_VARIATIONS_PATTERN = f"^unit/({'|'.join(UNIT_VARIATIONS)})$"

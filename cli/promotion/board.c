@@ -293,9 +293,14 @@ static void print_freeze(const json_t *stage, const json_t *freeze)
     const char *what = repositories[0] != '\0' ? repositories : cli_text(stage, "name");
     const json_t *until = json_object_get(freeze, "until");
     bool is_pause = strcmp(cli_text(freeze, "kind"), "automatic") == 0;
+    bool is_scheduled = json_is_true(json_object_get(freeze, "scheduled"));
 
-    cli_line("%s%s %s by %s%s%s: %s", is_pause ? "automatic promotions to " : "", what,
-             is_pause ? "were paused" : "is frozen", cli_text(freeze, "by"),
+    cli_line("%s%s %s by %s%s%s%s%s: %s", is_pause ? "automatic promotions to " : "", what,
+             is_pause       ? "were paused"
+             : is_scheduled ? "will be frozen"
+                            : "is frozen",
+             cli_text(freeze, "by"), is_scheduled ? " from " : "",
+             is_scheduled ? CLI_TIME(cli_time_of(json_object_get(freeze, "since"))) : "",
              json_is_string(until) ? " until " : "",
              json_is_string(until) ? CLI_TIME(cli_time_of(until)) : "", cli_text(freeze, "reason"));
 }

@@ -13,6 +13,7 @@
 #include "cli/promotion/ids.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/stage_argument.h"
+#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "store/catalog/repositories/digests.h"
@@ -23,7 +24,7 @@
 /* `caisson hold`, and its two common cases: `stage freeze` and `image quarantine`. */
 
 static struct {
-    const char *stage, *pipeline, *repositories, *reason, *until, *duration;
+    const char *stage, *pipeline, *repositories, *reason, *from, *until, *duration;
     bool all;
     bool states_default; /* --block-pull, which changes nothing. */
 } given;
@@ -31,6 +32,11 @@ static struct {
 static bool has(const json_t *hold, const char *key, const char *value)
 {
     return strcmp(cli_text(hold, key), value) == 0;
+}
+
+static bool is_scheduled(const json_t *hold)
+{
+    return json_is_true(json_object_get(hold, "scheduled"));
 }
 
 /* Fetch the holds, and pass their list to the next step. */
@@ -71,6 +77,16 @@ static void scope_cell(struct cli_table *table, const json_t *hold)
     cli_table_cell(table, "%s", used > 0 ? scope : "everything");
 }
 
+static void kind_cell(struct cli_table *table, const json_t *hold)
+{
+    if (is_scheduled(hold)) {
+        cli_table_cell(table, "scheduled for %s",
+                       CLI_TIME(cli_time_of(json_object_get(hold, "since"))));
+    } else {
+        cli_table_cell(table, "%s", cli_text(hold, "kind"));
+    }
+}
+
 static void stops_cell(struct cli_table *table, const json_t *hold)
 {
     cli_table_cell(table, "%s",
@@ -92,7 +108,7 @@ static void print_list(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"ID", "id"},
-        {"KIND", "kind"},
+        {"KIND", .cell = kind_cell},
         {"SCOPE", .cell = scope_cell},
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
         {"BY", "by", .is_minor = true},
@@ -125,7 +141,7 @@ static int show(const struct cli_args *args, const json_t *holds)
 {
     static const struct cli_column fields[] = {
         {"ID", "id"},
-        {"KIND", "kind"},
+        {"KIND", .cell = kind_cell},
         {"SCOPE", .cell = scope_cell},
         {"BLOCKS", .cell = stops_cell},
         {"SINCE", "since", cli_cell_time},
@@ -156,14 +172,20 @@ static void print_one_held(const char *kind, const json_t *hold)
 {
     const char *id = cli_text(hold, "id");
     const char *repositories = cli_text(hold, "repositories");
+    const json_t *until = json_object_get(hold, "until");
+    bool is_repeated = json_is_true(json_object_get(hold, "repeated"));
+    bool tells_end = json_is_string(until) && (is_repeated || is_scheduled(hold));
 
     if (cli_is_quiet()) {
         cli_line("%s", id);
-    } else {
-        cli_line("%s %s is active%s%s", kind, id, repositories[0] != '\0' ? " in " : "",
-                 repositories);
-        cli_line("to lift it, run: caisson hold delete %s", id);
+        return;
     }
+    cli_line("%s %s is %s%s%s%s%s%s%s", kind, id, is_repeated ? "already " : "",
+             is_scheduled(hold) ? "scheduled for " : "active",
+             is_scheduled(hold) ? CLI_TIME(cli_time_of(json_object_get(hold, "since"))) : "",
+             repositories[0] != '\0' ? " in " : "", repositories, tells_end ? ", until " : "",
+             tells_end ? CLI_TIME(cli_time_of(until)) : "");
+    cli_line("to %s it, run: caisson hold delete %s", is_scheduled(hold) ? "cancel" : "lift", id);
 }
 
 static void print_held(const json_t *body)
@@ -203,9 +225,11 @@ static int create(const struct cli_args *args, const char *path, json_t *body)
 
 static int freeze(const struct cli_args *args, const char *stage, const char *pipeline)
 {
+    char utc[CLOCK_TEXT_MAX];
+
     return create(args, "/api/v1/holds",
-                  json_pack("{s:s*, s:s*, s:s*}", "stage", stage, "pipeline", pipeline,
-                            "repositories", given.repositories));
+                  json_pack("{s:s*, s:s*, s:s*, s:s*}", "stage", stage, "pipeline", pipeline,
+                            "repositories", given.repositories, "from", cli_utc(given.from, utc)));
 }
 
 static int run_create(const struct cli_args *args)
@@ -690,7 +714,7 @@ static int run_unquarantine(const struct cli_args *args)
 /* If the server does not say which holds cover a stage, any pattern may. */
 static bool may_cover(const json_t *hold, const char *pipeline, const char *stage)
 {
-    return !has(hold, "kind", "quarantine") &&
+    return !has(hold, "kind", "quarantine") && !is_scheduled(hold) &&
            (has(hold, "pipeline", "") || has(hold, "pipeline", pipeline)) &&
            (has(hold, "stage", "") || has(hold, "stage", stage));
 }
@@ -757,7 +781,13 @@ static int unfreeze(const struct cli_args *args, const json_t *holds)
     matches = json_array();
     json_array_foreach(holds, i, hold)
     {
-        if (is_freeze_of(hold, pipeline, stage)) {
+        if (!is_freeze_of(hold, pipeline, stage)) {
+            continue;
+        }
+        if (is_scheduled(hold)) { /* The end of an incident must not cancel the holidays. */
+            cli_note("a freeze remains scheduled for %s; to cancel it, run: caisson hold delete %s",
+                     CLI_TIME(cli_time_of(json_object_get(hold, "since"))), cli_text(hold, "id"));
+        } else {
             json_array_append(matches, hold);
         }
     }
@@ -790,6 +820,8 @@ static int run_unfreeze(const struct cli_args *args)
     "  --reason TEXT        a reason to show to users who are blocked\n"                           \
     "  --until TIME         when the hold expires, such as 2099-12-24T18:00:00Z\n"                 \
     "  --for DURATION       how long the hold lasts, such as 4h\n"
+#define START_OPTION  CLI_OPTION("--from", given.from)
+#define START_HELP    "  --from TIME          schedule the freeze to start then, instead of now\n"
 #define PIPELINE_HELP "  --pipeline NAME      required if several pipelines have this stage\n"
 #define LIFT_HELP     "  --reason TEXT        a reason to record in the audit trail\n"
 #define RELEASE_HELP                                                                               \
@@ -801,10 +833,11 @@ static const struct cli_option create_options[] = {
     PIPELINE_OPTION,
     CLI_OPTION("--repositories", given.repositories),
     CLI_OPTION("--all", given.all),
+    START_OPTION,
     END_OPTIONS,
     {},
 };
-static const struct cli_option freeze_options[] = {PIPELINE_OPTION, END_OPTIONS, {}};
+static const struct cli_option freeze_options[] = {PIPELINE_OPTION, START_OPTION, END_OPTIONS, {}};
 static const struct cli_option quarantine_options[] = {
     CLI_OPTION("--block-pull", given.states_default),
     CLI_OPTION("--repositories", given.repositories),
@@ -825,7 +858,7 @@ const struct cli_command cli_hold_commands[] = {
      "  --pipeline NAME      freeze only this pipeline\n"
      "  --stage STAGE        block only promotions to stages with this name\n"
      "  --repositories GLOB  freeze only these repositories, as source or target\n"
-     "  --all                freeze all promotions\n" END_HELP "\n"
+     "  --all                freeze all promotions\n" START_HELP END_HELP "\n"
      "To freeze one stage, use `caisson stage freeze`. To block one image, use\n"
      "`caisson image quarantine`.\n"
      "\n"
@@ -837,7 +870,10 @@ const struct cli_command cli_hold_commands[] = {
      "Example:\n  caisson hold delete 01KAEXAMP1E000\n",
      CLI_ACTION(run_delete, ONE_HOLD, lift_options, .changes = true)},
     {"stage freeze", "block promotions to a stage",
-     "Usage: caisson stage freeze STAGE --reason TEXT [OPTIONS]\n\n" END_HELP PIPELINE_HELP
+     "Usage: caisson stage freeze STAGE --reason TEXT [OPTIONS]\n\n" START_HELP
+         END_HELP PIPELINE_HELP
+     "\nIf the same freeze exists already, with the same reason, the command returns it.\n"
+     "To cancel a scheduled freeze, use `caisson hold delete`.\n"
      "\nExample:\n  caisson stage freeze prod --for 4h --reason 'incident 1042'\n",
      CLI_ACTION(run_freeze, ONE_STAGE, freeze_options, .changes = true)},
     {"stage unfreeze", "lift the freezes of a stage",

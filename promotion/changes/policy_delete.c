@@ -72,13 +72,14 @@ static bool is_free(const struct command_context *context, struct bytes name,
     if (outcome->error != OK) {
         return false;
     }
-    HOLD_FOR_EACH (hold, context->txn, context->now_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, context->txn, context->now_ms) {
         if (concerns(&hold, pipeline)) {
             (void)outcome_fail(
                 outcome, ERROR_CONFLICT,
-                "pipeline " BYTES_FMT
-                " has an active hold: lift it first with caisson hold delete " BYTES_FMT,
-                BYTES_ARG(name), BYTES_ARG(hold.id));
+                "pipeline " BYTES_FMT " has %s: lift it first with caisson hold delete " BYTES_FMT,
+                BYTES_ARG(name),
+                hold_is_scheduled(&hold, context->now_ms) ? "a scheduled freeze" : "an active hold",
+                BYTES_ARG(hold.id));
             break;
         }
     }

@@ -146,7 +146,7 @@ enum error stage_rename_check(struct catalog_txn *txn, const struct pipeline *pi
         return OK;
     }
     succession = find_succession(txn, before, pipeline);
-    HOLD_FOR_EACH (hold, txn, now_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, txn, now_ms) {
         for (size_t i = 0; i < before->n_stages && error == OK; i++) {
             error = names_stage(&succession, &hold, i) ? check_hold(&succession, &hold, i, why)
                                                        : OK;
@@ -187,7 +187,7 @@ static void move_holds(const struct succession *succession, uint64_t time_ms)
     struct hold hold;
 
     buffer_init(&ids, SIZE_MAX / 8);
-    HOLD_FOR_EACH (hold, succession->txn, time_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, succession->txn, time_ms) {
         if (bytes_equal(hold.pipeline, succession->name) &&
             new_name_of(succession, hold.stage).size > 0) {
             buffer_append(&ids, hold.id);
@@ -281,8 +281,8 @@ static void warn_of_end(const struct succession *succession, size_t i, json_t *w
                 "no longer be listed, reported or rolled back to: export its report first",
                 succession->after->name, stage->name));
     }
-    HOLD_FOR_EACH (hold, succession->txn,
-                   stamp_time(succession->txn, catalog_last_stamp(succession->txn))) {
+    HOLD_FOR_EACH_PLANNED (hold, succession->txn,
+                           stamp_time(succession->txn, catalog_last_stamp(succession->txn))) {
         if (names_stage(succession, &hold, i)) {
             json_array_append_new(warnings,
                                   json_sprintf("stage %s of pipeline %s has an active %s, which "

@@ -16,6 +16,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/platforms.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -51,7 +52,8 @@ static const char *const closed_names[] = {[HOLD_FREEZE] = "freeze.closed",
                                            [HOLD_QUARANTINE] = "quarantine.cleared",
                                            [HOLD_AUTOMATIC] = "automatic.released"};
 
-/* hold.put: [id, the first eight fields of a record(, true: it is of a team)].
+/* hold.put: [id, the first eight fields of a record(, true: it is of a team)], or for a freeze
+ *           [id, those fields, the two of hold_pack_times()].
  * hold.lift: [id, reason]. */
 
 void command_hold_put(struct buffer *out, const struct command_id *id, struct bytes actor,
@@ -66,6 +68,16 @@ void command_hold_put(struct buffer *out, const struct command_id *id, struct by
     }
 }
 
+void command_freeze_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                        const struct hold *hold)
+{
+    command_begin(out, COMMAND_HOLD_PUT, id, actor);
+    pack_array(out, 11);
+    pack_string(out, hold->id);
+    hold_pack_scope(out, hold);
+    hold_pack_times(out, hold);
+}
+
 void command_hold_lift(struct buffer *out, const struct command_id *id, struct bytes actor,
                        struct bytes hold, struct bytes reason)
 {
@@ -78,15 +90,20 @@ void command_hold_lift(struct buffer *out, const struct command_id *id, struct b
 static json_t *hold_details(const struct hold *hold)
 {
     char digest[DIGEST_TEXT_MAX] = "";
+    json_t *details;
 
     if (hold->digest.algorithm != 0) {
         digest_format(&hold->digest, digest);
     }
-    return json_pack("{s:o, s:s, s:o, s:o, s:s, s:b, s:o, s:I}", "id", json_of_text(hold->id),
-                     "kind", hold_kind_name(hold->kind), "stage", json_of_text(hold->stage),
-                     "repositories", json_of_text(hold->repositories), "digest", digest,
-                     "blocks_pull", hold->blocks_pull, "reason", json_of_text(hold->reason),
-                     "until_ms", (json_int_t)hold->until_ms);
+    details = json_pack("{s:o, s:s, s:o, s:o, s:s, s:b, s:o, s:I}", "id", json_of_text(hold->id),
+                        "kind", hold_kind_name(hold->kind), "stage", json_of_text(hold->stage),
+                        "repositories", json_of_text(hold->repositories), "digest", digest,
+                        "blocks_pull", hold->blocks_pull, "reason", json_of_text(hold->reason),
+                        "until_ms", (json_int_t)hold->until_ms);
+    if (hold->from_ms != 0) {
+        json_object_set_new(details, "starts", json_of_time(hold->from_ms));
+    }
+    return details;
 }
 
 static void take_out_ended(const struct command_context *context)
@@ -118,7 +135,10 @@ static void save_hold(const struct command_context *context, struct hold *hold)
     hold->time_ms = context->stamp_ms;
     hold_write(context->txn, hold);
     hold_store_platforms(context->txn, hold->id);
-    audit_append(context, opened_names[hold->kind], hold->pipeline, BYTES_NONE, hold_details(hold));
+    audit_append(context,
+                 hold_is_scheduled(hold, context->now_ms) ? "freeze.scheduled"
+                                                          : opened_names[hold->kind],
+                 hold->pipeline, BYTES_NONE, hold_details(hold));
 }
 
 /* A requester without an account used an open cluster, which makes everybody an administrator. */
@@ -217,7 +237,7 @@ static bool has_room_for_team(const struct command_context *context)
     size_t of_teams = 0, of_account = 0;
     struct hold hold;
 
-    HOLD_FOR_EACH (hold, context->txn, context->now_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, context->txn, context->now_ms) {
         if (hold.is_of_team && hold.kind != HOLD_AUTOMATIC) {
             of_teams++;
             of_account += bytes_equal(hold.actor, context->actor);
@@ -226,22 +246,58 @@ static bool has_room_for_team(const struct command_context *context)
     return of_teams < TEAM_HOLDS_MAX && of_account < ACCOUNT_HOLDS_MAX;
 }
 
+/* "For 4h" repeats a freeze only during its first half. A job that renews a freeze shortly before
+ * its end must get a new one. */
+static bool repeats(const struct hold *hold, const struct hold *first)
+{
+    bool has_same_end = hold->until_ms == first->until_ms ||
+                        (hold->for_ms != 0 && hold->for_ms == first->for_ms &&
+                         hold->until_ms <= first->until_ms + first->for_ms / 2);
+
+    return first->kind == HOLD_FREEZE && has_same_end && hold->from_ms == first->from_ms &&
+           hold->is_of_team == first->is_of_team && bytes_equal(hold->pipeline, first->pipeline) &&
+           bytes_equal(hold->stage, first->stage) &&
+           bytes_equal(hold->repositories, first->repositories) &&
+           bytes_equal(hold->reason, first->reason);
+}
+
+/* False: the freeze repeats none. Otherwise the outcome has the id of the first. */
+static bool answer_repetition(const struct command_context *context, const struct hold *hold,
+                              struct outcome *outcome)
+{
+    struct hold first;
+
+    HOLD_FOR_EACH_PLANNED (first, context->txn, context->now_ms) {
+        if (repeats(hold, &first)) {
+            pack_string(&outcome->body, first.id);
+            return true;
+        }
+    }
+    return false;
+}
+
 void apply_hold_put(const struct command_context *context, struct unpacker *body,
                     struct outcome *outcome)
 {
     struct hold hold = {};
     size_t n = unpack_array(body);
     bool has_flag = n == 10 && !replays_below(context->txn, LEVEL_9);
+    bool has_times = n == 11 && catalog_level(context->txn) >= LEVEL_12;
     struct bytes before;
 
     hold.id = unpack_string(body, PROMOTION_ID_SIZE);
     hold_unpack_scope(body, &hold);
     hold.is_of_team = has_flag && unpack_bool(body);
-    if ((n != 9 && !has_flag) || unpack_end(body) != OK || !is_valid(&hold)) {
+    if (has_times) {
+        hold_unpack_times(body, &hold);
+    }
+    if ((n != 9 && !has_flag && !has_times) || unpack_end(body) != OK || !is_valid(&hold) ||
+        (has_times && hold.kind != HOLD_FREEZE)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "hold.put: malformed command");
         return;
     }
-    if (!scope_check(context->txn, &hold, outcome)) {
+    if (!scope_check(context->txn, &hold, outcome) ||
+        (has_times && answer_repetition(context, &hold, outcome))) {
         return;
     }
     take_out_ended(context);

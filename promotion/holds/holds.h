@@ -17,6 +17,10 @@ void hold_automatic(const struct command_context *context, const struct promotio
  * holds of teams is reached. */
 void command_hold_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                       const struct hold *hold);
+/* The same for a freeze, from LEVEL_12 on, with its from_ms and for_ms. If it repeats an earlier
+ * one, nothing changes, and the result's body is the packed id of that. */
+void command_freeze_put(struct buffer *out, const struct command_id *id, struct bytes actor,
+                        const struct hold *hold);
 /* ERROR_NOT_FOUND. */
 void command_hold_lift(struct buffer *out, const struct command_id *id, struct bytes actor,
                        struct bytes hold, struct bytes reason);

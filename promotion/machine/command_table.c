@@ -34,7 +34,7 @@ const struct command_row promotion_commands[] = {
     {COMMAND_PROMOTION_OVERRIDE, "promotion.override", apply_promotion_override},
     {COMMAND_COPIES_BAD, "copies.bad", apply_copies_bad},
     {COMMAND_STATUS_PUT, "status.put", apply_status_put, .body_level = needs_level_9},
-    {COMMAND_HOLD_PUT, "hold.put", apply_hold_put},
+    {COMMAND_HOLD_PUT, "hold.put", apply_hold_put, .body_level = needs_level_12},
     {COMMAND_HOLD_LIFT, "hold.lift", apply_hold_lift},
     {COMMAND_EXCEPTION_PUT, "exception.put", apply_exception_put, LEVEL_8},
     {COMMAND_EXCEPTION_DELETE, "exception.delete", apply_exception_delete, LEVEL_8},

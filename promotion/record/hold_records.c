@@ -21,8 +21,8 @@
 
 /* TABLE_HOLDS: id -> [kind, pipeline, stage, repositories, digest or nil, blocks pull, reason,
  * until, actor, time(, platforms, unread, fingerprints)(, true: it is of a team)].
- * platforms and unread are the lists of a struct platforms. The next command about holds deletes
- * those that have ended. */
+ * platforms and unread are the lists of a struct platforms. A freeze may instead end with the two
+ * values of hold_pack_times(). The next command about holds deletes those that have ended. */
 
 static const char *const kind_names[] = {
     [HOLD_FREEZE] = "freeze",
@@ -60,6 +60,22 @@ void hold_unpack_scope(struct unpacker *in, struct hold *hold)
     hold->until_ms = unpack_uint(in);
 }
 
+void hold_pack_times(struct buffer *out, const struct hold *hold)
+{
+    pack_bool(out, hold->is_of_team);
+    pack_array(out, 2);
+    pack_uint(out, hold->from_ms);
+    pack_uint(out, hold->for_ms);
+}
+
+void hold_unpack_times(struct unpacker *in, struct hold *hold)
+{
+    hold->is_of_team = unpack_bool(in);
+    unpack_array_of(in, 2);
+    hold->from_ms = unpack_uint(in);
+    hold->for_ms = unpack_uint(in);
+}
+
 void hold_read(struct bytes key, struct bytes value, struct hold *out)
 {
     struct unpacker in;
@@ -78,15 +94,20 @@ void hold_read(struct bytes key, struct bytes value, struct hold *out)
         out->fingerprints = unpack_bin(&in, value.size);
     }
     out->is_of_team = (n == 11 || n == 14) && unpack_bool(&in);
+    if (n == 12) {
+        hold_unpack_times(&in, out);
+    }
     CHECK(unpack_end(&in) == OK);
 }
 
 void hold_write(struct catalog_txn *txn, const struct hold *hold)
 {
+    bool has_times = hold->from_ms != 0 || hold->for_ms != 0;
     struct buffer value;
 
+    PRE(!has_times || !hold->has_platforms);
     buffer_init(&value, 4096 + hold->platforms.size + hold->unread.size + hold->fingerprints.size);
-    pack_array(&value, (hold->has_platforms ? 13u : 10u) + hold->is_of_team);
+    pack_array(&value, has_times ? 12u : (hold->has_platforms ? 13u : 10u) + hold->is_of_team);
     hold_pack_scope(&value, hold);
     pack_string(&value, hold->actor);
     pack_uint(&value, hold->time_ms);
@@ -95,7 +116,9 @@ void hold_write(struct catalog_txn *txn, const struct hold *hold)
         pack_bin(&value, hold->unread);
         pack_bin(&value, hold->fingerprints);
     }
-    if (hold->is_of_team) {
+    if (has_times) {
+        hold_pack_times(&value, hold);
+    } else if (hold->is_of_team) {
         pack_bool(&value, true);
     }
     CHECK(buffer_status(&value) == OK);
@@ -108,11 +131,26 @@ bool hold_has_ended(const struct hold *hold, uint64_t now_ms)
     return hold->until_ms != 0 && hold->until_ms <= now_ms;
 }
 
-bool hold_next(struct table_cursor *cursor, uint64_t now_ms, struct hold *out)
+bool hold_is_scheduled(const struct hold *hold, uint64_t now_ms)
+{
+    return now_ms < hold->from_ms;
+}
+
+bool hold_next_planned(struct table_cursor *cursor, uint64_t now_ms, struct hold *out)
 {
     while (table_cursor_next(cursor)) {
         hold_read(cursor->key, cursor->value, out);
         if (!hold_has_ended(out, now_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool hold_next(struct table_cursor *cursor, uint64_t now_ms, struct hold *out)
+{
+    while (hold_next_planned(cursor, now_ms, out)) {
+        if (!hold_is_scheduled(out, now_ms)) {
             return true;
         }
     }

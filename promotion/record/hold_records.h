@@ -9,7 +9,8 @@
  * repositories, or a quarantined digest. Each has a scope, a reason and optionally an end; it
  * expires or is lifted, and both leave an audit record. No gate mode or approval bypasses a
  * hold, but a stage can let people exempt one promotion from a freeze
- * (promotion/holds/hold_check.h).
+ * (promotion/holds/hold_check.h). A freeze may also have a start. Until then it is scheduled, and
+ * stops nothing. No command marks the start.
  *
  * From LEVEL_8 on, the quarantine of an index also covers the runnable platforms below it,
  * as if each had the same quarantine. They are stored with the hold, so that it outlasts the index.
@@ -43,6 +44,9 @@ struct hold {
     bool blocks_pull;                           /* Quarantine: pulls are refused, too. */
     struct bytes reason;
     uint64_t until_ms; /* 0: until it is lifted. */
+    /* For a freeze, from LEVEL_12 on. 0: the request stated none. */
+    uint64_t from_ms; /* Its start. */
+    uint64_t for_ms;  /* The duration from which until_ms was computed. */
     /* From LEVEL_9 on: it was not set by an administrator of the cluster, so those with
      * rights on all its repositories may lift it (node/api/promotion/hold_rights.h). */
     bool is_of_team;
@@ -63,6 +67,12 @@ const char *hold_kind_name(enum hold_kind kind);
     RECORD_FOR_EACH_WHERE (hold, table_cursor_under(txn, TABLE_HOLDS, BYTES_NONE), hold_next,      \
                            now_ms)
 bool hold_next(struct table_cursor *cursor, uint64_t now_ms, struct hold *out);
+/* The same with the scheduled ones, for lists and for changes that a freeze must survive. */
+#define HOLD_FOR_EACH_PLANNED(hold, txn, now_ms)                                                   \
+    RECORD_FOR_EACH_WHERE (hold, table_cursor_under(txn, TABLE_HOLDS, BYTES_NONE),                 \
+                           hold_next_planned, now_ms)
+bool hold_next_planned(struct table_cursor *cursor, uint64_t now_ms, struct hold *out);
+bool hold_is_scheduled(const struct hold *hold, uint64_t now_ms);
 /* The platforms that a hold covers beside its digest; release them with platforms_release(). */
 void hold_platforms(struct catalog_txn *txn, const struct hold *hold, struct platforms *out);
 /* Is the digest that of the quarantine, or one of its platforms? */
@@ -92,6 +102,9 @@ bool hold_allows_pull(struct catalog_txn *txn, struct bytes repository, const st
 
 void hold_pack_scope(struct buffer *out, const struct hold *hold);
 void hold_unpack_scope(struct unpacker *in, struct hold *hold);
+/* What follows the scope of a freeze with times: is_of_team, [from, for]. */
+void hold_pack_times(struct buffer *out, const struct hold *hold);
+void hold_unpack_times(struct unpacker *in, struct hold *hold);
 void hold_read(struct bytes key, struct bytes value, struct hold *out);
 /* hold may borrow from the record that it replaces. */
 void hold_write(struct catalog_txn *txn, const struct hold *hold);

@@ -76,6 +76,13 @@ static enum error find_owned(const struct config_rights *rights,
         return OK;
     }
     json_decref(stored);
+    /* The checks of a new pipeline would name those of other teams. */
+    if (handler->owned == OWNED_PIPELINE) {
+        return fail(
+            why, ERROR_DENIED,
+            "you may read no pipeline with this name, and only an administrator of the "
+            "cluster may create one: ask one to apply it, with your team's pattern as its owner");
+    }
     return !is_taken ? OK
                      : fail(why, ERROR_DENIED,
                             "this name belongs to a setting that you may not read: choose another "

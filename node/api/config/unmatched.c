@@ -122,7 +122,7 @@ enum error unmatched_list(struct api_call *call)
     struct hold hold;
 
     pattern_search_init(&search.patterns, call->exchange, call->txn);
-    HOLD_FOR_EACH (hold, call->txn, now_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, call->txn, now_ms) {
         search_state(&search, "holds", hold.id, hold.repositories);
     }
     READ_ONLY_FOR_EACH (mode, call->txn) {

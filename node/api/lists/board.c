@@ -8,6 +8,7 @@
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/hold_json.h"
 #include "node/api/promotion/hold_rights.h"
 #include "node/api/read.h"
 #include "node/api/readable.h"
@@ -371,14 +372,14 @@ static json_t *freezes_json(struct board *board, const struct stage *stage, uint
     struct hold hold;
 
     settings_viewer_init(&viewer, board->exchange, board->txn);
-    HOLD_FOR_EACH (hold, board->txn, now_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, board->txn, now_ms) {
         if (hold.kind != HOLD_QUARANTINE &&
             (hold.pipeline.size == 0 || bytes_equal_string(hold.pipeline, board->pipeline->name)) &&
             (hold.stage.size == 0 || bytes_equal_string(hold.stage, stage->name)) &&
             (hold.repositories.size == 0 ||
              repository_globs_overlap(hold.repositories, stage->repos.text)) &&
             hold_is_visible(&viewer, board->txn, &hold)) {
-            json_array_append_new(list, view_hold(board->txn, &hold));
+            json_array_append_new(list, hold_json(board->txn, &hold, now_ms));
         }
     }
     return list;

@@ -4,11 +4,13 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/pack.h"
 #include "base/text/document.h"
 #include "base/text/name.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/promotion/hold_covering.h"
+#include "node/api/promotion/hold_json.h"
 #include "node/api/promotion/hold_promotions.h"
 #include "node/api/promotion/hold_rights.h"
 #include "node/api/promotion/promotion.h"
@@ -31,7 +33,7 @@
 /* The routes of freezes and quarantines. node/api/promotion/hold_rights.h decides who may use them.
  */
 
-/* "until" or "for", or neither. */
+/* "until" or "for", or neither. "for" counts from the start. */
 static enum error read_end(const json_t *body, const char *place, uint64_t now_ms, struct hold *out,
                            struct reason *why)
 {
@@ -43,7 +45,8 @@ static enum error read_end(const json_t *body, const char *place, uint64_t now_m
         error = document_duration(body, place, "for", &ms, why);
     }
     if (error == OK) {
-        out->until_ms = now_ms + ms;
+        out->until_ms = (out->from_ms != 0 ? out->from_ms : now_ms) + ms;
+        out->for_ms = ms;
     } else if (error != ERROR_NOT_FOUND) {
         return error;
     }
@@ -108,21 +111,39 @@ static enum error read_scope(const json_t *body, const char *place, struct hold 
     return repositories_check(out->repositories, why);
 }
 
-static enum error read_freeze(const json_t *body, uint64_t now_ms, struct hold *out,
+/* A start in the past is accepted, so that a job can be repeated after it. */
+static enum error read_start(const json_t *body, unsigned level, struct hold *out,
+                             struct reason *why)
+{
+    if (json_object_get(body, "from") == NULL) {
+        return OK;
+    }
+    if (clock_parse(json_member_bytes(body, "from"), &out->from_ms) != OK || out->from_ms == 0) {
+        return fail(why, ERROR_INVALID,
+                    "from must be a time, such as \"2099-12-23T18:00:00+01:00\"");
+    }
+    return level >= LEVEL_12 ? OK
+                             : fail(why, ERROR_INVALID,
+                                    "a node runs an older version that cannot schedule a freeze: "
+                                    "upgrade that node first");
+}
+
+static enum error read_freeze(const json_t *body, unsigned level, uint64_t now_ms, struct hold *out,
                               struct reason *why)
 {
-    static const char *const allowed[] = {"pipeline", "stage", "repositories", "reason", "until",
-                                          "for",      NULL};
+    static const char *const allowed[] = {"pipeline", "stage", "repositories", "reason",
+                                          "from",     "until", "for",          NULL};
     static const char place[] = "the freeze";
     enum error error = document_check_members(body, place, allowed, NULL, why);
 
-    if (error == OK) {
-        error = read_scope(body, place, out, why);
+    error = error != OK ? error : read_scope(body, place, out, why);
+    error = error != OK ? error : read_reason(body, place, out, why);
+    error = error != OK ? error : read_start(body, level, out, why);
+    error = error != OK ? error : read_end(body, place, now_ms, out, why);
+    if (error == OK && (hold_has_ended(out, now_ms) || hold_has_ended(out, out->from_ms))) {
+        return fail(why, ERROR_INVALID, "the freeze must end after its start, and in the future");
     }
-    if (error == OK) {
-        error = read_reason(body, place, out, why);
-    }
-    return error != OK ? error : read_end(body, place, now_ms, out, why);
+    return error;
 }
 
 static enum error read_quarantine(const json_t *body, unsigned level, uint64_t now_ms,
@@ -160,7 +181,11 @@ static void write_hold(struct api_call *call, struct hold hold, uint64_t now_ms)
 
     promotion_id_make(now_ms, id);
     hold.id = bytes_of(id, PROMOTION_ID_SIZE);
-    command_hold_put(call->command, call->id, call->actor, &hold);
+    if (hold.kind == HOLD_FREEZE && catalog_level(call->txn) >= LEVEL_12) {
+        command_freeze_put(call->command, call->id, call->actor, &hold);
+    } else {
+        command_hold_put(call->command, call->id, call->actor, &hold);
+    }
     call->answer = json_pack("{s:s, s:s}", "id", id, "kind", hold_kind_name(hold.kind));
 }
 
@@ -168,7 +193,7 @@ static enum error freeze_post(struct api_call *call)
 {
     uint64_t now_ms = agreed_time_ms(call->worker);
     struct hold hold = {.kind = HOLD_FREEZE};
-    enum error error = read_freeze(call->body, now_ms, &hold, call->why);
+    enum error error = read_freeze(call->body, catalog_level(call->txn), now_ms, &hold, call->why);
 
     if (error != OK) {
         return error;
@@ -188,6 +213,29 @@ static enum error freeze_post(struct api_call *call)
         write_hold(call, hold, now_ms);
     }
     return error;
+}
+
+/* A freeze that was lifted at once has only its id and its kind. */
+static enum error freeze_show(struct api_call *call)
+{
+    struct bytes record, id;
+    struct unpacker in;
+    struct hold hold;
+
+    unpack_start(&in, call->result->body);
+    id = unpack_string(&in, PROMOTION_ID_SIZE);
+    if (id.size > 0) {
+        json_object_set_new(call->answer, "id", json_of_text(id));
+        json_object_set_new(call->answer, "repeated", json_true());
+        call->status = 200;
+    }
+    id = json_member_bytes(call->answer, "id");
+    if (table_get(call->txn, TABLE_HOLDS, id, &record) == OK) {
+        hold_read(id, record, &hold);
+        json_object_update_new(call->answer,
+                               hold_json(call->txn, &hold, agreed_time_ms(call->worker)));
+    }
+    return OK;
 }
 
 constexpr unsigned PATTERNS_MAX = 20; /* The most patterns in one request for a quarantine. */
@@ -308,11 +356,11 @@ static enum error holds_list(struct api_call *call)
     struct hold hold;
 
     settings_viewer_init(&viewer, call->exchange, call->txn);
-    HOLD_FOR_EACH (hold, call->txn, now_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, call->txn, now_ms) {
         bool is_quarantine = hold.kind == HOLD_QUARANTINE;
         json_t *object = !hold_is_visible(&viewer, call->txn, &hold) ? NULL
-                         : is_quarantine                             ? quarantine_json(call, &hold)
-                                                                     : view_hold(call->txn, &hold);
+                         : is_quarantine ? quarantine_json(call, &hold)
+                                         : hold_json(call->txn, &hold, now_ms);
 
         if (object != NULL) {
             json_object_set_new(object, "may_lift",
@@ -333,7 +381,7 @@ const struct route routes_holds[] = {
               .is_long = true),
     API_ROUTE(HTTP_POST_, "/api/v1/holds", ACCESS_LOGIN, .check = hold_check_caller,
               .body = API_BODY_JSON, .reads_first = true, .patterns = "holds",
-              .change = freeze_post, .status = 201),
+              .change = freeze_post, .view = freeze_show, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/holds/{id}", ACCESS_LOGIN, .reads_first = true,
               .change = hold_delete),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/holds/{id}/promotions", ACCESS_LOGIN,

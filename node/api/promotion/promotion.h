@@ -59,11 +59,11 @@ extern const struct route routes_promotion[];
  *                                    caller is the reporter; ?repository=; 201
  *   GET    /api/v1/statuses          ?digest=&repository=: {"digest", "statuses": [...]}
  *   POST   /api/v1/holds             {"pipeline", "stage", "repositories": GLOB, "reason", "until":
- *                                    "2099-12-24T00:00:00Z" or "for": "4h"}; 201 {"id"}
- *   POST   /api/v1/quarantines       {"digest", "mode": "block-pull" | "block-promotion", "reason",
- *                                    "until" or "for"}; 201 {"id"}
- *   GET    /api/v1/holds             {"holds": [...]}, of both kinds
- *   DELETE /api/v1/holds/{id}        ?reason=: lift one of either kind; 204 */
+ *                                    "2099-12-24T00:00:00Z" or "for": "4h", "from": a time}; 201
+ * with the freeze, or 200 with the one that it repeats POST   /api/v1/quarantines       {"digest",
+ * "mode": "block-pull" | "block-promotion", "reason", "until" or "for"}; 201 {"id"} GET
+ * /api/v1/holds             {"holds": [...]}, of both kinds DELETE /api/v1/holds/{id} ?reason=:
+ * lift one of either kind; 204 */
 extern const struct route routes_statuses[];
 extern const struct route routes_holds[];
 /* The late answer of a webhook's service:

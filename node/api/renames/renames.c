@@ -88,7 +88,7 @@ static enum error check_holds(struct api_call *call, struct bytes from, struct b
     uint64_t now_ms = agreed_time_ms(call->worker);
     struct hold hold;
 
-    HOLD_FOR_EACH (hold, call->txn, now_ms) {
+    HOLD_FOR_EACH_PLANNED (hold, call->txn, now_ms) {
         if (hold.repositories.size > 0 && repository_glob_match(hold.repositories, from) &&
             !repository_glob_match(hold.repositories, to)) {
             return fail(call->why, ERROR_BUSY,

@@ -335,12 +335,13 @@ function holdScope({digest, pipeline, stage: name}) {
  * @param {any} hold of GET /holds
  */
 export function liftButton(hold) {
-    const what = hold.kind === 'quarantine' ? 'quarantine' : 'freeze';
+    const what = hold.kind === 'quarantine' ? 'quarantine' : `${hold.scheduled ? 'scheduled ' : ''}freeze`;
     const preview = async () => [
-        h('p', {}, `This ${what} will no longer block ${hold.mode === 'block-pull' ? 'pulls and ' : ''}promotions.`),
-        await releasedBy(hold.id),
+        h('p', {}, hold.scheduled ? `This ${what} will not start.`
+            : `This ${what} will no longer block ${hold.mode === 'block-pull' ? 'pulls and ' : ''}promotions.`),
+        !hold.scheduled && await releasedBy(hold.id),
         facts(['Applies to', holdScope(hold), hold.repositories && `, in ${hold.repositories}`],
-            ['Reason', hold.reason], ['Set', moment(hold.since), ' by ', hold.by])];
+            ['Reason', hold.reason], [hold.scheduled ? 'Starts' : 'Set', moment(hold.since), ' by ', hold.by])];
 
     return button(`Lift the ${what}`, () => confirmAction({title: `Lift the ${what}?`, preview, verb: 'Lift',
         fields: [field('Reason (recorded in the audit trail)', {name: 'reason', maxlength: 500})],

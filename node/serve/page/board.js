@@ -179,11 +179,12 @@ function warnedLine(ids = []) {
 }
 
 /* A hold that stops promotions to a stage or some of its repositories; after a rollback, only the automatic ones. */
-export function frozen(name, {kind, repositories, reason, by, until}) {
+export function frozen(name, {kind, repositories, reason, by, since, until, scheduled}) {
     const what = kind === 'automatic' ? `Automatic promotions to ${repositories || name} were paused by`
-        : `${repositories || name} is frozen by`;
+        : `${repositories || name} ${scheduled ? 'will be' : 'is'} frozen by`;
 
-    return h('p', {class: 'bad'}, `${what} ${by}: ${reason}`, until && [', until ', moment(until)]);
+    return h('p', {class: scheduled ? 'wait' : 'bad'}, `${what} ${by}: ${reason}`,
+        scheduled && [', from ', moment(since)], until && [', until ', moment(until)]);
 }
 
 /* --- services down, stages across ------------------------------------------------------------------------------ */

@@ -252,11 +252,6 @@ void settings_see_command(const struct command_context *context, enum command_ki
     }
 }
 
-void settings_see_change(const struct command_context *context, enum command_kind kind)
-{
-    settings_see_command(context, kind, BYTES_NONE);
-}
-
 /* --- settings.bundle: [seen, [command, ...](, true: it is narrow)] ---------------------------- */
 
 static void pack_bundle(struct buffer *out, bool is_narrow, uint64_t seen,

@@ -50,6 +50,5 @@ enum error bundle_bodies(struct bytes body, struct bytes *out, size_t n);
 /* At the end of each successful command: records the entry if the command changes settings. */
 void settings_see_command(const struct command_context *context, enum command_kind kind,
                           struct bytes body);
-void settings_see_change(const struct command_context *context, enum command_kind kind);
 
 #endif

@@ -21,6 +21,7 @@ static const struct event {
     const char *word; /* For the member "event" of a change; NULL: the end of the record's kind. */
 } events[] = {
     {"freeze.opened", "hold", ADDS},
+    {"freeze.scheduled", "hold", ADDS},
     {"quarantine.set", "hold", ADDS},
     {"automatic.held", "hold", ADDS},
     {"freeze.", "hold", REMOVES},

@@ -158,6 +158,7 @@ def test_the_server_knows_every_key_of_the_schema(node, schema):
         key = {"directory": "directories", "replication": "copies"}.get(kind, kind if kind in settings else kind + "s")
         answer = node.call(1, "/api/v1/config", "POST", {"settings": {key: [{**settings[key][-1], "zzz": 1}]}})
         allowed = set(answer.error()[1].partition("allowed here: ")[2].split(", "))
+        allowed |= {"owner"} if kind == "pipeline" else set()  # It is stored beside the document, which is parsed here.
         renamed = {"bindings", "pipeline", "link", "retention", "repositories", *["url"] * (kind == "bucket")}
         shown = {"remote", "mirror", "state", "author", "changed", "by", "removes", "unranked", "force"}
         ours = {name for name in case["then"]["properties"] if not name.endswith("_file")} - {"kind", "name", "grants"}

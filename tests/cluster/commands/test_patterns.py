@@ -1,4 +1,4 @@
-"""Repository patterns in settings: a change says what they match, and a protective one must be able to match."""
+"""Repository patterns in settings: a change warns of likely mistakes, and a protective one must be able to match."""
 import json
 import subprocess
 
@@ -63,22 +63,28 @@ def test_a_protective_setting_that_can_never_match_is_refused(node, method, path
     assert answer.status == 400 and "did you mean prod/**?" in answer.error()[1], answer
 
 
-def test_a_change_says_what_it_matches(node):
-    for glob, matches, warning in (("prod/**", 2, False), ("prod*", 1, False), ("**/api", 1, False), ("new", 0, False),
-                                   ("prod/web", 1, False), ("prod", 0, True), ("prod/s*", 0, True)):
-        said = note(call(node, "PUT", "dry-run/quotas", {"repositories": glob, "max_tags": 9}))
-        assert (said["pattern"], said["matches"], said["warning"]) == (glob, matches, warning)
-    out, err = run(node, "quota", "create", "prod/**", "--tags", "9")
-    assert err == "caisson: prod/** now matches 2 repositories\n" and "match" not in out
-    out, err = run(node, "quota", "update", "prod/**", "--tags", "8", "-o", "json")
-    assert json.loads(out) and err == ""
+def test_a_change_warns_only_of_likely_mistakes(node):
+    def try_quota(glob):
+        return call(node, "PUT", "dry-run/quotas", {"repositories": glob, "max_tags": 9})
+
+    for glob in ("prod/**", "prod*", "**/api", "new", "new/**", "prod/web"):
+        answer = try_quota(glob)
+        assert answer.status == 200 and "X-Pattern" not in answer.headers, glob
+    for glob in ("prod", "prod/s*"):
+        said = note(try_quota(glob))
+        assert (said["pattern"], said["matches"], said["warning"]) == (glob, 0, True)
+    assert run(node, "quota", "create", "prod/**", "--tags", "9")[1] == ""
     assert "did you mean prod/**?" in run(node, "access", "deny", "anonymous", "pull:prod", "--yes", "-q")[1]
 
 
-def test_only_repositories_that_the_caller_can_see_are_counted(node):
+def test_only_repositories_that_the_caller_can_see_count(node):
+    def new_key(name, glob):
+        return call(node, "POST", "access/keys", {"name": name, "limits": rights(glob)}, auth=("ann", PASSWORD))
+
     expect(call(node, "PUT", "users/ann", {"password": PASSWORD, "bindings": rights("prod/web")}), 201)
-    answer = call(node, "POST", "access/keys", {"name": "a", "limits": rights("prod/**")}, auth=("ann", PASSWORD))
-    assert note(answer)["matches"] == 1
+    assert "did you mean prod/**?" in note(new_key("a", "prod"))["message"]
+    answer = new_key("b", "prod/shop")
+    assert answer.status == 201 and "X-Pattern" not in answer.headers
 
 
 def test_a_harmless_setting_gets_a_warning(node, tmp_path):
@@ -106,7 +112,7 @@ def test_files(node, tmp_path):
     file.write_text("kind: group\nname: lax\ngrants: ['pull:prod/', 'pull:prod/**']\n")
     assert "did you mean prod/**?" in run(node, "config", "lint", "-f", file)[0]
     err = run(node, "apply", "-f", file)[1]
-    assert "did you mean prod/**?" in err and "prod/** now matches 2 repositories" in err
+    assert "did you mean prod/**?" in err and err.count("\n") == 1
 
 
 def test_stored_patterns_block_no_other_change_and_doctor_lists_them(node, tmp_path):
@@ -118,7 +124,7 @@ def test_stored_patterns_block_no_other_change_and_doctor_lists_them(node, tmp_p
 
     expect(call(node, "PUT", "groups/old", {"members": [], "deny": rights("late/**")}), 200)
     expect(call(node, "PUT", "quotas", {"repositories": "late/a/**", "max_bytes": "1GiB"}), 200)
-    assert [level for level, _ in findings()] == ["good", "good"]
+    assert not findings()
 
     expect(call(node, "PUT", "virtuals/late", {"members": ["prod"]}), 200)  # Now they can never match.
     found = findings()

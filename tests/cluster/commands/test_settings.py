@@ -138,7 +138,7 @@ def test_prune_removes_what_its_kind_lacks(filled, tmp_path):
     assert globs == ["cache/**", "dev/**"]  # The size of a cache is a setting of the cache.
     assert filled.call(3, "/api/v1/users/ann").status == 200
     write(tmp_path, "user", [{"name": "ann"}])
-    assert "would delete your own account" in command.run(filled, "apply", "-f", str(tmp_path), "--prune", code=4)
+    assert "your own account" in command.run(filled, "apply", "-f", str(tmp_path), "--prune", code=4)
 
 
 def test_a_removed_remote_is_gone_whole(filled, tmp_path):

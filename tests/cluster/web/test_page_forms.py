@@ -60,7 +60,6 @@ def test_a_user(shop, open_browser):
     form.send("Add the user", name="team/grace")
     assert page.script("return document.forms.question.elements.name.validity.patternMismatch")
     form.take("Add the user", name="grace")
-    page.until("#notice", "dev/** now matches")
     page.until("th", "grace")
     (grant,) = shop.do("GET", "/users/grace")["bindings"]
     assert grant["repositories"] == "dev/**" and "push" in grant["actions"], grant

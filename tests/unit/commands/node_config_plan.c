@@ -289,7 +289,7 @@ static void test_config_plan__removes_only_what_its_kinds_lack(void **)
     check_plan(&fixture, "{\"groups\": []}", true, "remove the group web");
     check_plan(&fixture, "{\"users\": [{\"name\": \"admin\"}]}", true, "remove the user ann");
     assert_int_equal(plan_of(&fixture, "{\"users\": []}", true, &plan, &why), ERROR_CONFLICT);
-    assert_non_null(strstr(why.text, "would delete your own account"));
+    assert_non_null(strstr(why.text, "your own account"));
     config_plan_release(&plan);
     fixture_end(&fixture);
 }

@@ -302,6 +302,45 @@ static void test_bundle__users_leave_a_group_in_any_order(void **)
     fixture_end(&fixture);
 }
 
+static enum error apply_narrow(struct catalog_fixture *fixture, uint64_t seen, struct buffer one)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    const struct bytes views[] = {BYTES_LITERAL(""), buffer_view(&one)};
+
+    command_narrow_bundle(&command, &id, text_of("admin"), seen, views, 2);
+    buffer_release(&one);
+    return fixture_apply(fixture, &command);
+}
+
+static void test_bundle__a_narrow_one_is_refused_only_for_its_own_settings(void **)
+{
+    struct catalog_fixture fixture;
+    struct buffer command;
+    uint64_t seen;
+
+    begin(&fixture);
+    assert_int_equal(apply_narrow(&fixture, 0, quota_on(&fixture, "a/**")), ERROR_INVALID);
+    fixture_set_level(&fixture, LEVEL_12);
+    seen = seen_now(&fixture);
+    command = user_named(&fixture, "ann");
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
+    assert_int_equal(apply_narrow(&fixture, seen, quota_on(&fixture, "a/**")), OK);
+    assert_int_equal(apply_narrow(&fixture, seen, quota_on(&fixture, "b/**")), OK);
+    assert_int_equal(apply_narrow(&fixture, seen, user_named(&fixture, "bob")), OK);
+
+    /* The first was changed by a bundle, and the second by a command of its own. */
+    assert_int_equal(apply_narrow(&fixture, seen, quota_on(&fixture, "a/**")), ERROR_CONFLICT);
+    assert_true(bundle_is_outdated(&fixture.result));
+    assert_int_equal(apply_narrow(&fixture, seen, without_user(&fixture, "ann")), ERROR_CONFLICT);
+    assert_true(bundle_is_outdated(&fixture.result) && has_user(&fixture, "ann"));
+    assert_int_equal(apply_narrow(&fixture, seen_now(&fixture), without_user(&fixture, "ann")), OK);
+
+    /* The mark outlasts the setting. */
+    assert_int_equal(apply_narrow(&fixture, seen, user_named(&fixture, "ann")), ERROR_CONFLICT);
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +348,7 @@ int main(void)
         cmocka_unit_test(test_bundle__users_leave_their_groups_together),
         cmocka_unit_test(test_bundle__one_that_is_refused_undoes_all),
         cmocka_unit_test(test_bundle__an_earlier_view_is_refused),
+        cmocka_unit_test(test_bundle__a_narrow_one_is_refused_only_for_its_own_settings),
         cmocka_unit_test(test_bundle__carries_settings_only),
         cmocka_unit_test(test_bundle__the_trail_has_each_change_once),
         cmocka_unit_test(test_bundle__users_leave_a_group_in_any_order),
