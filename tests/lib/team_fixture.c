@@ -253,7 +253,8 @@ static void write_command(struct line *line)
 
 static void write_deletion(struct line *line, enum owned_kind kind)
 {
-    static typeof(command_user_delete) *const encoders[] = {
+    static void (*const encoders[])(struct buffer *, const struct command_id *, struct bytes,
+                                    struct bytes) = {
         [OWNED_NONE] = command_user_delete,
         [OWNED_GROUP] = command_group_delete,
         [OWNED_ROBOT] = command_robot_delete,

@@ -186,7 +186,8 @@ static bool check_values(struct catalog_txn *txn, const struct setting_change *c
     if (change->after != NULL && check_within(txn, change->after, owner, &why) != OK) {
         return lead_refuse(outcome, change->kind, change->name, "%s", why.text);
     }
-    /* The new value lies within the owner, so it has not made the actor a lead, who may read. */
+    /* The old value comes second, because its refusal quotes it: a new value that grants admin
+     * could have made the actor look like a lead. */
     return change->before == NULL || check_within(txn, change->before, owner, &why) == OK ||
            lead_refuse(outcome, change->kind, change->name, "%s", why.text);
 }

@@ -12,8 +12,6 @@
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
-/* TABLE_SETTING_OWNERS: kind, name -> the pattern. */
-
 static const struct {
     const char *noun;
     enum table table; /* It has a record under the name of each setting, except for pipelines. */
@@ -66,37 +64,6 @@ enum owned_kind owned_subject(struct bytes subject, struct bytes *name)
 
 /* --- stored owners ---------------------------------------------------------------------------- */
 
-constexpr size_t KEY_PREFIX_SIZE = 2; /* The kind, and the separator. */
-
-static struct table_key owner_key(enum owned_kind kind, struct bytes name)
-{
-    struct table_key key;
-
-    table_key_init(&key);
-    table_key_add(&key, bytes_of(&kind, sizeof kind));
-    table_key_add(&key, name);
-    return key;
-}
-
-struct bytes catalog_owner(struct catalog_txn *txn, enum owned_kind kind, struct bytes name)
-{
-    struct table_key key;
-    struct bytes owner;
-
-    if (kind == OWNED_NONE || name.size > NAME_MAX_SIZE) {
-        return BYTES_NONE;
-    }
-    key = owner_key(kind, name);
-    return table_get(txn, TABLE_SETTING_OWNERS, table_key_view(&key), &owner) == OK ? owner
-                                                                                    : BYTES_NONE;
-}
-
-struct ownership ownership_unpack(struct bytes key, struct bytes value)
-{
-    CHECK(key.size > KEY_PREFIX_SIZE);
-    return (struct ownership){key.data[0], bytes_slice(key, KEY_PREFIX_SIZE, key.size), value};
-}
-
 static json_t *owner_json(struct bytes owner)
 {
     return owner.size > 0 ? json_pack("{s:o}", "owner", json_of_text(owner)) : NULL;
@@ -106,20 +73,14 @@ void owner_store(const struct command_context *context, const struct ownership *
 {
     struct bytes former = catalog_owner(context->txn, ownership->kind, ownership->name);
     json_t *object, *before, *after;
-    struct table_key key;
 
     if (bytes_equal(former, ownership->owner)) {
         return;
     }
-    key = owner_key(ownership->kind, ownership->name);
     object = json_sprintf("%s " BYTES_FMT, owned_noun(ownership->kind), BYTES_ARG(ownership->name));
     before = owner_json(former);
     after = owner_json(ownership->owner);
-    if (after != NULL) {
-        table_put(context->txn, TABLE_SETTING_OWNERS, table_key_view(&key), ownership->owner);
-    } else {
-        CHECK(table_delete(context->txn, TABLE_SETTING_OWNERS, table_key_view(&key)) == OK);
-    }
+    owner_table_put(context->txn, ownership);
     audit_append_change(context,
                         before == NULL  ? "owner.added"
                         : after == NULL ? "owner.removed"

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "store/catalog/owner_table.h"
 #include "store/catalog/table.h"
 
 #include <stdint.h>
@@ -20,21 +21,6 @@
 struct command_context;
 struct unpacker;
 
-/* The kinds of settings that can have an owner. The numbers are stored. */
-enum owned_kind : uint8_t {
-    OWNED_NONE, /* Any other kind. */
-    OWNED_GROUP,
-    OWNED_ROBOT,
-    OWNED_WEBHOOK,
-    OWNED_RETENTION,
-    OWNED_EXCEPTION,
-    OWNED_PIPELINE,
-};
-
-/* The owner of a setting, borrowed from the transaction. Empty: it is the cluster's, or does not
- * exist, or the kind is OWNED_NONE. */
-struct bytes catalog_owner(struct catalog_txn *txn, enum owned_kind kind, struct bytes name);
-
 /* Append to the owners of an auth context that the setting is to have this owner; empty: none. A
  * setting whose owner is not stated keeps it. If it is new, it gets the one admin pattern of a lead
  * that it fits, or none if an administrator creates it. */
@@ -50,12 +36,6 @@ enum owned_kind owned_subject(struct bytes subject, struct bytes *name);
 
 /* --- for apply -------------------------------------------------------------------------------- */
 
-/* A setting with its owner. */
-struct ownership {
-    enum owned_kind kind;
-    struct bytes name, owner;
-};
-
 /* Read the next of the owners of an auth context. False at their end, and after an error. */
 bool owners_next(struct unpacker *in, struct ownership *out);
 /* Does the command state the setting's owner? If so, *owner borrows it from the command. */
@@ -68,7 +48,5 @@ enum error owner_check_form(struct bytes owner, struct reason *why);
 void owner_store(const struct command_context *context, const struct ownership *ownership);
 /* The kind whose settings exist by the records of this table, or OWNED_NONE. */
 enum owned_kind owned_kind_of_table(enum table table);
-/* Read a record of TABLE_SETTING_OWNERS. The result borrows from both. */
-struct ownership ownership_unpack(struct bytes key, struct bytes value);
 
 #endif

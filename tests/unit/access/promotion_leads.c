@@ -105,6 +105,7 @@ static void test_leads__manage_the_settings_of_their_team(void **state)
     assert_owner(state, OWNED_ROBOT, "ci", "");
     assert_owner(state, OWNED_WEBHOOK, "chat", "");
     assert_owner(state, OWNED_RETENTION, "old", "");
+    expect(state, "ben", "delete retention old", ERROR_NOT_FOUND, "");
 }
 
 static void test_leads__change_nothing_of_others(void **state)
@@ -452,8 +453,9 @@ static void test_votes__bring_the_owner_with_the_setting(void **state)
 
 static void test_votes__need_a_pipeline_of_the_team_with_voters(void **state)
 {
-    static const char *const changes[] = {"exception e prod/web/a", "retention r " WEB " prod",
-                                          "retention r " WEB " all", "pipeline web - " SOAK};
+    static const char *const changes[] = {"exception e prod/web/a", "retention r */web/** prod",
+                                          "retention r */web/** all",
+                                          "pipeline web - 'supersede':'fail'"};
 
     IS_DENIED("ann", "exception e prod/web/**", "within one stage");
     IS_DENIED("ann", "exception e later/web/a", "within one stage");
