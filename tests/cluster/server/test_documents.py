@@ -66,6 +66,7 @@ def bad_bodies(document, schema, body, path=()):
 
 def test_members_of_the_wrong_type_are_refused_by_name(cluster):
     document = cluster.call(1, f"{API}/openapi.json").json()
+    assert put_json(cluster, 1, f"{API}/robots/{PLACES['robot']}", {"person": cluster.admin[0]}).status == 201
     seen, wrong = set(), []
     for pattern, methods in document["paths"].items():
         for method, call in methods.items():
