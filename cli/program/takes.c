@@ -119,7 +119,7 @@ static unsigned names_of(struct bytes synopsis, struct bytes word)
         for (end = at; end < word.size && strchr("[]|.", word.data[end]) == NULL; end++) {
         }
         for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {
-            if (bytes_equal_string(bytes_slice(word, at, end), meanings[i].word) &&
+            if (bytes_equal_string(bytes_slice(word, at, end - at), meanings[i].word) &&
                 bytes_starts_with(synopsis, bytes_of_string(meanings[i].command))) {
                 names |= meanings[i].names;
                 break;

@@ -93,7 +93,7 @@ void last_use_show(json_t *object, struct catalog_txn *txn, enum used_kind kind,
 void last_use_forget(struct catalog_txn *txn, enum used_kind kind, struct bytes name)
 {
     struct table_key key = use_key(kind, name);
-    struct bytes copy = bytes_slice(table_key_view(&key), key.size - name.size, key.size);
+    struct bytes copy = bytes_slice(table_key_view(&key), key.size - name.size, name.size);
 
     (void)!table_delete(txn, TABLE_LAST_USES, table_key_view(&key));
     if (kind == USED_ACCOUNT) {

@@ -67,11 +67,11 @@ def test_a_refused_key_says_why_only_to_its_holder(cluster, run):
 
 def test_lists_show_rights_through_groups(cluster, run):
     cluster.call(1, "/api/v1/users/ann", "PUT", {"password": "long enough"})
-    assert "ann nothing - - -" in rows(cluster, run, "user")
+    assert "ann nothing - - - never" in rows(cluster, run, "user")
     cluster.call(1, "/api/v1/groups/web", "PUT", {"members": ["ann"]})
     cluster.call(1, "/api/v1/groups/all", "PUT", {
         "members": ["group:web"], "bindings": [{"repositories": "**", "actions": ["pull"]}],
         "deny": [{"repositories": "vault/**", "actions": ["pull"]}]})
     assert [row for row in rows(cluster, run, "user") if row.startswith("ann ")] == [
-        "ann pull ** - group:all", "ann not pull vault/** - group:all"]
+        "ann pull ** - group:all never", "ann not pull vault/** - group:all never"]
     assert "web 1 0, and 1 inherited" in rows(cluster, run, "group")

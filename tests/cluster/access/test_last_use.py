@@ -79,6 +79,8 @@ def test_each_web_login_has_a_record(cluster):
     caisson.wait_until(lambda: len(login_records(cluster, user[0])) >= 4, 30, "the logins are recorded")
     assert [(one["action"], one["actor"], one["from"], one["after"]) for one in login_records(cluster, user[0])] == [
         ("login.accepted", user[0], "127.0.0.1", {"method": "password"})] * 4
+    newest = cluster.call(1, f"{API}/activity?actor={user[0]}&sentences=true").json()["entries"][0]
+    assert f"{user[0]} logged in to the web UI" in str(newest["sentence"])
 
 
 @pytest.mark.skipif(clocks.faketime() is None, reason="libfaketime is not installed")

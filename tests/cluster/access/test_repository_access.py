@@ -83,7 +83,8 @@ def test_it_needs_audit_on_that_repository(cluster, shop):
     assert (answer["pipeline"], answer["stage"], answer["accepts_pushes"]) == (shop.name, "dev", True)
     assert "other/**" not in json.dumps(answer)
     command.run(cluster, "access", "list", "--repository", shop.test, auth=shop.logins["ci"])
-    for repository, login in (shop.test, auditor), (shop.dev, shop.logins["nested"]), (shop.dev, shop.logins["stranger"]):
+    for repository, short in (shop.test, "auditor"), (shop.dev, "nested"), (shop.dev, "stranger"):
+        login = shop.logins[short]
         assert "audit or admin" in command.run(cluster, "access", "list", repository, auth=login, code=2)
     assert "whole repository" in command.run(cluster, "access", "list", f"{shop.dev}:1", code=64)
     command.run(cluster, "access", "list", "admin", "--repository", "alpine", code=64)

@@ -82,7 +82,10 @@ def names(environment, *words):
 def test_only_what_fits_and_may_be_seen_is_offered(node, tmp_path):
     admin = command.environment(node, node=1)
     assert sorted(names(admin, "image", "show", "dev/shop/web:1")) == ["dev/shop/web:1.0", "dev/shop/web:1.1"]
-    for words in ("user", "create", "an"), ("user", "show", "ann", "an"), ("tag", "list", "dev/&n=1"), ("nothing", ""), ():
+    assert names(admin, "stage", "show", "pr") == ["prod"] and names(admin, "access", "why", "ant") == ["anton"]
+    assert names(admin, "access", "why", "pull", "d") == names(admin, "access", "list", "d") == ["dev/"]
+    assert names(admin, "rollback", "dev/pay/") == ["dev/pay/api:"]
+    for words in ("user", "create", "an"), ("user", "show", "ann", "an"), ("tag", "list", "dev/&n=1"), ("nix", ""), ():
         assert names(admin, *words) == []
     (tmp_path / "password").write_text(node.ann[1])
     as_ann = "-u", "ann", f"--password-file={tmp_path}/password"

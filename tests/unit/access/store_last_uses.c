@@ -83,6 +83,16 @@ static uint64_t count(enum table table)
     return n;
 }
 
+/* body: names a kind that does not exist. */
+static void expect_malformed(enum command_kind kind, struct bytes body)
+{
+    command = fixture_command();
+    id = fixture_id(&fixture);
+    command_begin(&command, kind, &id, text_of("caisson"));
+    buffer_append(&command, body);
+    assert_int_equal(fixture_apply(&fixture, &command), ERROR_INVALID);
+}
+
 /* --- uses ------------------------------------------------------------------------------------- */
 
 static void test_use__keeps_the_latest_time_that_has_passed(void **)
@@ -105,7 +115,7 @@ static void test_use__keeps_the_latest_time_that_has_passed(void **)
     assert_int_equal(use(USED_ACCOUNT, text_of("nobody"), first), OK);
     assert_int_equal(use(USED_KEY, HASH(0), first), OK);
     assert_int_equal(use(USED_KEY, ann, first), OK);
-    assert_int_equal(use('w', ann, first), ERROR_INVALID);
+    expect_malformed(COMMAND_ACCOUNTS_USED, BYTES_LITERAL("\x91\x93w\xc4\003ann\x01"));
     assert_int_equal(count(TABLE_LAST_USES), 1);
     fixture_end(&fixture);
 }
@@ -222,7 +232,7 @@ static void test_login__has_a_record_but_is_no_change(void **)
     late.time_ms = fixture.time_ms - HOUR;
     assert_int_equal(APPLY(command_logins_note, &late, 1), OK);
     expect_newest("login.accepted", "ann", "::1", "\"time\":");
-    assert_int_equal(note(LOGIN_WRONG_PASSWORD + 1, "ann", "", 1), ERROR_INVALID);
+    expect_malformed(COMMAND_LOGINS_NOTE, BYTES_LITERAL("\x91\x95\x03\243ann\xa0\x01\x01"));
     assert_int_equal(note(LOGIN_BY_PASSWORD, "", "", 1), ERROR_INVALID);
 
     assert_int_equal(count(TABLE_EVENTS), n_events);
