@@ -35,6 +35,12 @@ CHANGES = {
         ("docs/start/tutorial.md", "check e2e of sha256:...", "check e2e of test/shop/web 1.0"),
         ("docs/use/releases.md", "the chart dev/shop/chart declares", "the chart dev/shop/chart 0.9.0 declares"),
         ("docs/use/scans.md", "hub/library/nginx sha256:..., scanned", "hub/library/nginx 1.25 sha256:..., scanned")],
+    "`promote` groups its output by service": [
+        ("docs/use/promotions.md", f"test/shop/{image}: absent", image.partition(" ")[2] + ": absent")
+        for image in ("api 2.0.1", "web 1.4.2")],
+    "can now create groups, robots, webhooks and retention rules within it": [  # Only the steps expect refusals.
+        ("tests/manual/docs/start/company.steps", f"expect 2 alice {words}", f"expect 0 alice {words}")
+        for words in ("apply", "robot create", "retention list")],
 }
 # The same for the steps alone, where they depend on the machine that runs the tests.
 OF_THE_MACHINE = (
