@@ -6,6 +6,7 @@
 #include "store/catalog/glob_pairs.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Like access_view_may_all(), also for the cluster. No command comes to depend on the answer. */
 static bool has_right(const struct access_view *view, unsigned action, struct bytes owner)
@@ -84,10 +85,28 @@ void owner_reader_close(struct owner_reader *reader)
     free(reader->groups.more);
 }
 
+/* A pattern can only cover an owner that contains each of its texts between wildcards. This rules
+ * out other teams in a fraction of the time of repository_glob_covers(). */
+static bool may_cover(struct bytes pattern, struct bytes owner)
+{
+    while (pattern.size > 0) {
+        ptrdiff_t star = bytes_find(pattern, '*');
+        size_t size = star >= 0 ? (size_t)star : pattern.size;
+
+        if (size > 0 && memmem(owner.data, owner.size, pattern.data, size) == NULL) {
+            return false;
+        }
+        pattern = star >= 0 ? bytes_slice(pattern, size + 1, pattern.size) : BYTES_NONE;
+    }
+    return true;
+}
+
 bool owner_reader_sees_owner(const struct owner_reader *reader, struct bytes owner)
 {
     for (size_t i = 0; i < reader->patterns.n && owner.size > 0; i++) {
-        if (repository_glob_covers(names_at(&reader->patterns, i), owner)) {
+        struct bytes pattern = names_at(&reader->patterns, i);
+
+        if (may_cover(pattern, owner) && repository_glob_covers(pattern, owner)) {
             return owner_may_read(&reader->view, owner);
         }
     }

@@ -56,6 +56,15 @@ struct search {
     bool is_found;
 };
 
+static void add_pattern(void *data, struct bytes granted, unsigned)
+{
+    struct settings_viewer *viewer = data;
+
+    if (viewer->n_patterns++ < VIEWER_PATTERNS_MAX) {
+        viewer->patterns[viewer->n_patterns - 1] = granted;
+    }
+}
+
 void settings_viewer_init(struct settings_viewer *viewer, const struct exchange *exchange,
                           struct catalog_txn *txn)
 {
@@ -64,6 +73,24 @@ void settings_viewer_init(struct settings_viewer *viewer, const struct exchange 
         .txn = txn,
         .sees_all = exchange_may_in(exchange, txn, ACTION_ADMIN | ACTION_AUDIT, BYTES_NONE)};
     exchange_view_access(exchange, txn, &viewer->access);
+    if (!viewer->sees_all) {
+        access_view_patterns(&viewer->access, add_pattern, viewer);
+    }
+}
+
+/* True if no grant of the caller overlaps the glob. That rules out the settings of other teams
+ * without a walk over the caller's groups for each. */
+static bool is_out_of_reach(const struct settings_viewer *viewer, struct bytes glob)
+{
+    if (viewer->n_patterns > VIEWER_PATTERNS_MAX || glob.size > NAME_MAX_SIZE) {
+        return false;
+    }
+    for (size_t i = 0; i < viewer->n_patterns; i++) {
+        if (repository_globs_overlap(viewer->patterns[i], glob)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* name may be a pattern, which stands for repositories that do not exist yet. */
@@ -117,7 +144,13 @@ bool setting_is_visible(struct settings_viewer *viewer, unsigned actions, struct
 {
     struct search search = {viewer, actions, glob, false};
 
-    if (viewer->sees_all || glob.size == 0 || access_view_may(&viewer->access, actions, glob)) {
+    if (viewer->sees_all || glob.size == 0) {
+        return true;
+    }
+    if (is_out_of_reach(viewer, glob)) {
+        return false;
+    }
+    if (access_view_may(&viewer->access, actions, glob)) {
         return true;
     }
     if (glob.size <= NAME_MAX_SIZE && bytes_find(glob, '*') >= 0) {
@@ -164,6 +197,9 @@ static bool stage_is_visible(struct settings_viewer *viewer, struct bytes patter
 {
     struct search search = {viewer, ACTIONS_ALL, pattern, false};
 
+    if (is_out_of_reach(viewer, pattern)) {
+        return false;
+    }
     access_view_patterns(&viewer->access, try_common_names, &search);
     return search.is_found || setting_is_visible(viewer, ACTIONS_ALL, pattern);
 }

@@ -21,6 +21,8 @@ bool digest_is_readable(const struct exchange *exchange, struct catalog_txn *txn
  * on the cluster. txn may be NULL if the thread has no transaction open. */
 bool totals_are_visible(const struct exchange *exchange, struct catalog_txn *txn);
 
+constexpr size_t VIEWER_PATTERNS_MAX = 32;
+
 /* Decides which settings with a pattern of repositories a caller may see. It lasts as long as its
  * transaction, and needs no release. */
 struct settings_viewer {
@@ -32,6 +34,9 @@ struct settings_viewer {
     struct catalog_txn *txn;
     struct access_view access;
     size_t work;
+    /* The patterns of the caller's grants. If there are more than fit, none is used. */
+    struct bytes patterns[VIEWER_PATTERNS_MAX];
+    size_t n_patterns;
 };
 
 void settings_viewer_init(struct settings_viewer *viewer, const struct exchange *exchange,

@@ -151,7 +151,7 @@ enum error rule_body_read(struct bytes name, const json_t *body, struct rule_bod
                           struct reason *why)
 {
     const json_t *kinds = json_object_get(body, "kinds");
-    struct bytes owner; /* A preview does not use it, but must refuse a wrong type too. */
+    const json_t *owner = json_object_get(body, "owner");
     enum error error = setting_check_members(KIND_RETENTION, body, PLACE, why);
 
     buffer_init(&out->repositories, LIST_SIZE);
@@ -160,7 +160,10 @@ enum error rule_body_read(struct bytes name, const json_t *body, struct rule_bod
     buffer_init(&out->kinds, LIST_SIZE);
     out->rule = (struct retention_rule){.name = name, .undo_ms = UNDO_PERIOD_MS};
     error = error != OK ? error : check_name(name, body, why);
-    error = error != OK ? error : document_text(body, PLACE, "owner", &owner, why);
+    /* A preview does not use the owner, but must refuse a wrong type too. "" removes it. */
+    if (error == OK && owner != NULL && !json_is_null(owner) && !json_is_string(owner)) {
+        error = fail(why, ERROR_INVALID, PLACE ": owner must be a string");
+    }
     if (error == OK && json_is_null(json_object_get(body, "repositories"))) {
         error = fail(why, ERROR_INVALID, PLACE ": repositories must not be null");
     }
