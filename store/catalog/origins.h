@@ -45,7 +45,7 @@ struct image_origin {
     struct bytes parts[ORIGIN_PARTS]; /* Empty: unknown. */
     struct bytes starter_id; /* The issuer's id of who started the job, linked to a user or not. */
     struct bytes owner;      /* The person who had the acting account then, if it had an owner. */
-    struct bytes holders;    /* Those of a robot's key: store/catalog/access/key_holders.h. */
+    struct bytes holders;    /* Who may know the robot's key: store/catalog/access/key_holders.h. */
 };
 
 /* Append the origin for a job's actions. job: an object with texts under the names above, as in the

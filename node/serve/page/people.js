@@ -86,7 +86,8 @@ function keyEnd({expires, ends_soon: endsSoon}) {
 }
 
 function keyState(key) {
-    return h('div', {}, code(key.name), key.valid ? [' until ', keyEnd(key)] : ' no longer valid');
+    return h('div', {}, code(key.name), key.valid ? [' until ', keyEnd(key)] : ' no longer valid',
+        key.valid && key.pull_only ? [' ', mark('bad', 'pull only')] : '');
 }
 
 function directoryRow({name, state, url, silent_since: since}) {

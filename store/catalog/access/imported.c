@@ -64,7 +64,7 @@ void apply_user_import(const struct command_context *context, struct unpacker *b
                            BYTES_ARG(user.name));
         return;
     }
-    if (!user_person_check(context->txn, &user, outcome)) {
+    if (!user_person_check(context, &user, outcome)) {
         return;
     }
     if (user_store_new(context, &user, outcome)) {

@@ -8,10 +8,10 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
-#include "store/catalog/config/owners.h"
 #include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/owner_table.h"
 #include "store/catalog/table.h"
 
 static_assert(KEY_HOLDERS_MAX + 3 <= NAMES_NEAR, "the lists of holders allocate no memory");

@@ -153,26 +153,26 @@ void robot_forget(const struct command_context *context, struct bytes name)
 }
 
 /* Fails the outcome unless the robot's person has an account. */
-static bool has_person(struct catalog_txn *txn, const struct user_fields *robot,
+static bool has_person(const struct command_context *context, const struct user_fields *robot,
                        struct outcome *outcome)
 {
     struct user_record person;
 
-    if (robot->person.size == 0 || catalog_user(txn, robot->person, &person) != OK ||
+    if (robot->person.size == 0 || catalog_user(context->txn, robot->person, &person) != OK ||
         bytes_equal(robot->person, robot->name)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "a robot requires a responsible person: specify an existing user");
         return false;
     }
-    return user_person_check(txn, robot, outcome);
+    return user_person_check(context, robot, outcome);
 }
 
-bool robot_change_check(struct catalog_txn *txn, const struct user_fields *user,
+bool robot_change_check(const struct command_context *context, const struct user_fields *user,
                         struct outcome *outcome)
 {
     const struct user_fields none = user_without_password(&(struct user_record){.revision = 0});
 
-    if (!catalog_is_robot(txn, user->name)) {
+    if (!catalog_is_robot(context->txn, user->name)) {
         return true;
     }
     if (!bytes_equal(user->hash, none.hash) || !bytes_equal(user->salt, none.salt)) {
@@ -181,7 +181,7 @@ bool robot_change_check(struct catalog_txn *txn, const struct user_fields *user,
                            BYTES_ARG(user->name));
         return false;
     }
-    return hashes_of(txn, user->name).size == 0 || has_person(txn, user, outcome);
+    return hashes_of(context->txn, user->name).size == 0 || has_person(context, user, outcome);
 }
 
 /* --- a new key -------------------------------------------------------------------------------- */
@@ -253,7 +253,7 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
                            BYTES_ARG(robot.name));
         return;
     }
-    if (!has_person(context->txn, &robot, outcome)) {
+    if (!has_person(context, &robot, outcome)) {
         return;
     }
     key.owner = robot.name;

@@ -63,7 +63,7 @@ void robot_key_unpack(struct bytes hash, struct bytes value, struct robot_key *o
 
 /* May user.put write this? Fails the outcome if it gives a robot a password, or takes its person
  * away. */
-bool robot_change_check(struct catalog_txn *txn, const struct user_fields *user,
+bool robot_change_check(const struct command_context *context, const struct user_fields *user,
                         struct outcome *outcome);
 /* A lead has replaced the robot's person, who may still know its keys: make the former person one
  * of their holders. former must not be borrowed from the catalog. It can fail the outcome. */

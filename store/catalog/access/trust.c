@@ -151,8 +151,7 @@ void apply_trust_put(const struct command_context *context, struct unpacker *bod
     rule.name = user.name;
     if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_4, outcome) ||
         !rights_fit_level(user.bindings, catalog_level(context->txn), outcome) ||
-        !rule_check(context->txn, &rule, outcome) ||
-        !user_person_check(context->txn, &user, outcome) ||
+        !rule_check(context->txn, &rule, outcome) || !user_person_check(context, &user, outcome) ||
         !user_store_new(context, &user, outcome)) {
         return;
     }

@@ -375,7 +375,7 @@ void user_block(const struct command_context *context, struct bytes name, bool i
 
 /* --- persons and their accounts --------------------------------------------------------------- */
 
-bool user_person_check(struct catalog_txn *txn, const struct user_fields *user,
+bool user_person_check(const struct command_context *context, const struct user_fields *user,
                        struct outcome *outcome)
 {
     struct bytes owner;
@@ -383,7 +383,14 @@ bool user_person_check(struct catalog_txn *txn, const struct user_fields *user,
     if (user->person.size == 0) {
         return true;
     }
-    owner = owner_of(txn, user->person);
+    owner = owner_of(context->txn, user->person);
+    if (owner.size > 0 && context->is_delegated) { /* It may be a robot of another team. */
+        (void)outcome_fail(outcome, ERROR_INVALID,
+                           "the account " BYTES_FMT
+                           " belongs to a person: specify a person instead",
+                           BYTES_ARG(user->person));
+        return false;
+    }
     if (owner.size > 0) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "the account " BYTES_FMT " belongs to " BYTES_FMT
@@ -391,7 +398,7 @@ bool user_person_check(struct catalog_txn *txn, const struct user_fields *user,
                            BYTES_ARG(user->person), BYTES_ARG(owner));
         return false;
     }
-    if (accounts_exist(txn, user->name)) {
+    if (accounts_exist(context->txn, user->name)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "other accounts belong to the person " BYTES_FMT
                            ": assign them to another person first",
@@ -476,8 +483,8 @@ void apply_user_put(const struct command_context *context, struct unpacker *body
     if (bytes_equal(user.person, user.name)) {
         user.person = BYTES_NONE;
     }
-    if (!user_person_check(context->txn, &user, outcome) ||
-        !robot_change_check(context->txn, &user, outcome)) {
+    if (!user_person_check(context, &user, outcome) ||
+        !robot_change_check(context, &user, outcome)) {
         return;
     }
     buffer_init(&bindings, 2 * USER_BINDINGS_MAX);

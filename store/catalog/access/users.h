@@ -43,7 +43,7 @@ bool user_fields_check(const struct user_fields *user, unsigned level, struct ou
 bool subject_name_check(struct bytes name, struct outcome *outcome);
 /* Fails the outcome if the owner would itself be owned by somebody: one person would then count as
  * two. */
-bool user_person_check(struct catalog_txn *txn, const struct user_fields *user,
+bool user_person_check(const struct command_context *context, const struct user_fields *user,
                        struct outcome *outcome);
 /* Set the salt and hash of a new user who gets a password later; command_user_put() accepts
  * them. */

@@ -34,7 +34,7 @@ struct tag_interval {
     struct bytes to_actor, to_promotion;     /* The user or promotion that moved or deleted it. */
     /* Once it has ended: the tag's place among the newest, unless that was from_ms. */
     struct tag_date date;
-    /* Those of the key that pushed the tag (store/catalog/access/key_holders.h), or empty. */
+    /* The holders of the key that pushed the tag (store/catalog/access/key_holders.h), or empty. */
     struct bytes from_holders;
 };
 
