@@ -820,7 +820,7 @@ static int run_unfreeze(const struct cli_args *args)
     "  --reason TEXT        a reason to show to users who are blocked\n"                           \
     "  --until TIME         when the hold expires, such as 2099-12-24T18:00:00Z\n"                 \
     "  --for DURATION       how long the hold lasts, such as 4h\n"
-#define START_OPTION  CLI_OPTION("--from", given.from)
+#define START_OPTION  CLI_DURATION_OPTION("--from", given.from)
 #define START_HELP    "  --from TIME          schedule the freeze to start then, instead of now\n"
 #define PIPELINE_HELP "  --pipeline NAME      required if several pipelines have this stage\n"
 #define LIFT_HELP     "  --reason TEXT        a reason to record in the audit trail\n"

@@ -3,6 +3,7 @@ import contextlib
 import functools
 import itertools
 import json
+import math
 import time
 
 import caisson
@@ -11,10 +12,12 @@ from distribution import rounds, table
 
 RATIO_MOST = 2
 TEAMS_AT_ONCE = 50  # Their settings fit into one request.
+MOST = {"webhook": 50, "retention": 100}  # The limits of a cluster. Later teams have none of these.
 
 
-def documents(team, newest=50):
+def documents(number, newest=50):
     """The settings that a team keeps in Git."""
+    team = f"t{number}"
     owner = f"*/{team}/**"
     return [{"owner": owner, **document} for document in (
         {"kind": "group", "name": team + "-devs", "grants": ["pull:" + owner, f"push:dev/{team}/**"]},
@@ -22,7 +25,8 @@ def documents(team, newest=50):
         {"kind": "webhook", "name": team, "url": "http://127.0.0.1:9", "repositories": [owner], "paused": True},
         {"kind": "retention", "name": team, "repositories": [f"dev/{team}/**"], "keep": {"newest": newest}},
         {"kind": "pipeline", "name": team, "stages": [{"name": "dev", "repositories": f"dev/{team}/*"},
-                                                      {"name": "prod", "repositories": f"prod/{team}/*"}]})]
+                                                      {"name": "prod", "repositories": f"prod/{team}/*"}]})
+        if number < MOST.get(document["kind"], math.inf)]
 
 
 def stream(settings):
@@ -34,7 +38,7 @@ class Company:
 
     def __init__(self, cluster, teams):
         self.cluster, self.sizes = cluster, itertools.count(51)
-        for some in itertools.batched((f"t{i}" for i in range(teams)), TEAMS_AT_ONCE):
+        for some in itertools.batched(range(teams), TEAMS_AT_ONCE):
             command.run(cluster, "apply", "-f", "-", node=1,
                         stdin=stream(document for team in some for document in documents(team)))
         lead = {"person": "admin", "bindings": [{"repositories": "*/t0/**", "actions": ["admin"]}]}
@@ -44,7 +48,7 @@ class Company:
 
     def milliseconds(self, words, code):
         """Each file changes the retention rule."""
-        text = stream(documents("t0", next(self.sizes))) if "-f" in words else None
+        text = stream(documents(0, next(self.sizes))) if "-f" in words else None
         begun = time.monotonic()
         command.run(self.cluster, *words, auth=self.login, node=1, code=code, stdin=text)
         return (time.monotonic() - begun) * 1000

@@ -44,7 +44,7 @@ struct bytes config_rights_default_owner(const struct config_rights *rights,
                                          const struct setting_handler *handler,
                                          const json_t *object);
 /* ERROR_DENIED unless the caller may apply a change of this setting. before and after have their
- * owners, and one may be NULL. Whether it takes effect is still decided by owners_check(). */
+ * owners, and one may be NULL. The log still judges it: store/catalog/config/lead_commands.h. */
 enum error config_rights_check_change(const struct config_rights *rights,
                                       const struct setting_handler *handler, const json_t *before,
                                       const json_t *after, struct reason *why);

@@ -32,7 +32,7 @@ constexpr size_t LEAVERS_SIZE = (size_t)BUNDLE_MAX * GROUPS_OF_MAX * 512; /* Mor
 enum reach {
     REACH_NAMED,   /* The one whose name is the first value in its body. */
     REACH_CLUSTER, /* One of the few that no team has. They all count as one, without a name. */
-    REACH_CARRIED, /* Those of the commands in it. */
+    REACH_CARRIED, /* The commands in it decide. */
     REACH_ANY,     /* Its body does not tell. */
 };
 
@@ -137,7 +137,7 @@ enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct re
 struct marking {
     struct catalog_txn *txn;
     uint64_t index;  /* To set them to; 0: only read. */
-    uint64_t newest; /* Of those that were read. */
+    uint64_t newest; /* The highest index that was read. */
 };
 
 static void visit_key(struct marking *marking, struct bytes key)

@@ -75,3 +75,12 @@ def test_a_repeated_freeze_returns_the_first(team):
     for other in ({"for": "5h"}, {}, {"for": "4h", "reason": "an incident"}, {"for": "4h", "from": CHRISTMAS}):
         expect(team.freeze(**other), 201)
     expect(team.freeze(), 200)
+
+
+@pytest.mark.long
+def test_the_page_shows_it_as_scheduled(cluster, team, open_browser):
+    expect(team.freeze(**{"from": CHRISTMAS}), 201)
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go(f"#/stage/{team.name}/prod", "p.wait", "prod will be frozen by admin: holidays, from")
+    page.press("main button", "Lift the scheduled freeze")
+    page.until("dialog p", "will not start")

@@ -13,7 +13,7 @@ CONFIG = "/api/v1/config"
 
 @pytest.fixture(scope="module")
 def node(binary):
-    """Of its own, since any other change of a setting makes a reviewed change void."""
+    """Of its own, since the tests compare whole lists of settings."""
     assert binary
     with contextlib.closing(caisson.Cluster(nodes=1, extra="remote_networks: [127.0.0.1]\n"
                                                            "webhook_networks: [127.0.0.1]\n")) as cluster:
@@ -135,3 +135,15 @@ def test_a_rule_shows_what_it_removes_and_overwrites_nobody(node, open_browser):
     expect(node.call(1, "/api/v1/backups/b", "PUT", {"for": "1m"}), 204)
     expect(node.call(1, "/api/v1/backups/b?complete=true", "DELETE"), 204)
     page.go("#/settings?tab=backup", ".lead", "The last complete backup")
+
+
+@pytest.mark.long
+def test_the_last_setting_of_an_owner_can_be_deleted(node, open_browser):
+    for team in ("shop", "pay"):
+        rule = {"owner": f"*/{team}/**", "repositories": [f"dev/{team}/**"], "keep": {"newest": 5}}
+        expect(node.call(1, f"/api/v1/retention/{team}", "PUT", rule), 200)
+    others = set(documents(node, "retention")) - {"shop"}
+    page = open_browser(node.url(1)).log_in(node.admin)
+    page.go("#/setting/retention/shop", "main button", "Delete").click()
+    confirm(page, "Delete")
+    assert set(documents(node, "retention")) == others
