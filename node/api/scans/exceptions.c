@@ -9,6 +9,7 @@
 #include "node/api/operation.h"
 #include "node/api/owned.h"
 #include "node/api/pattern_matches.h"
+#include "node/api/promotion/standing.h"
 #include "node/api/readable.h"
 #include "node/api/scans/exception_reach.h"
 #include "node/api/setting.h"
@@ -156,7 +157,12 @@ static enum error exception_list(struct api_call *call)
     EXCEPTION_FOR_EACH (exception, call->txn) {
         if (owner_reader_sees(&reader, OWNED_EXCEPTION, exception.name) ||
             setting_is_visible(&viewer, ACTION_PULL, exception.repositories)) {
-            json_array_append_new(list, exception_json(call, &exception));
+            json_t *item = exception_json(call, &exception);
+
+            json_object_set_new(
+                item, "standing",
+                standing_in_json(call->exchange, call->txn, exception.repositories));
+            json_array_append_new(list, item);
         }
     }
     owner_reader_close(&reader);
