@@ -2,6 +2,7 @@
 import concurrent.futures
 import datetime
 import json
+import time
 import types
 
 import pytest
@@ -75,6 +76,13 @@ def test_a_repeated_freeze_returns_the_first(team):
     for other in ({"for": "5h"}, {}, {"for": "4h", "reason": "an incident"}, {"for": "4h", "from": CHRISTMAS}):
         expect(team.freeze(**other), 201)
     expect(team.freeze(), 200)
+
+
+def test_a_freeze_can_be_renewed_in_its_second_half(team):
+    expect(team.freeze(**{"for": "2s"}), 201)
+    time.sleep(1.1)
+    expect(team.freeze(**{"for": "2s"}), 201)
+    wait_until(lambda: not team.holds(), 30, "both end by themselves")
 
 
 @pytest.mark.long
