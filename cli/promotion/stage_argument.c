@@ -1,14 +1,13 @@
 #include "cli/promotion/stage_argument.h"
 
 #include "base/bytes.h"
-#include "base/json.h"
 #include "base/text/instant.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
-#include "node/api/promotion/standing.h"
+#include "node/api/standing.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/policy/stage_sources.h"
 #include "store/catalog/name.h"
@@ -115,8 +114,8 @@ static unsigned standing_in(const json_t *pipeline, const char *stage)
 
     json_object_foreach(json_object_get(pipeline, "standing"), name, value)
     {
-        for (unsigned i = best; i < STANDINGS && (stage == NULL || strcmp(name, stage) == 0); i++) {
-            best = bytes_equal_string(json_bytes(value), standing_names[i]) ? i : best;
+        if ((stage == NULL || strcmp(name, stage) == 0) && standing_of_json(value) > best) {
+            best = standing_of_json(value);
         }
     }
     return best;

@@ -17,7 +17,7 @@ struct cli_client;
 constexpr int CLI_NAME_MAX = PIPELINE_NAME_MAX + 1;
 
 /* The pipeline that was named, or else all that have both stages, each of which may be NULL. Those
- * in which the caller is only a guest (node/api/promotion/standing.h) are left out with a note, if
+ * in which the caller is only a guest (node/api/standing.h) are left out with a note, if
  * there are others. *names is a list of at least one valid name, which the caller owns. It is NULL
  * after a failure. */
 [[nodiscard]] int cli_pipelines_find(const struct cli_client *client, const char *named,

@@ -14,6 +14,7 @@
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "node/api/standing.h"
 #include "promotion/changes/exception_commands.h"
 #include "store/catalog/scans/exceptions.h"
 
@@ -181,17 +182,30 @@ static void choose_name(const json_t *list, char out[NAME_SIZE])
     derive_name(list, out);
 }
 
-/* *out: the name of the only exception for this vulnerability, borrowed from the answer. */
+static enum standing standing_at(const json_t *list, size_t i)
+{
+    return standing_of_json(json_object_get(json_array_get(list, i), "standing"));
+}
+
+/* *out: the name of the only exception for this vulnerability, borrowed from the answer. Those of
+ * other teams, such as for base images, count only if the caller's team has none. */
 static int find_only(const json_t *answer, const char *vulnerability, const char **out)
 {
     const json_t *list = json_object_get(answer, "exceptions");
+    enum standing best = STANDING_NONE;
     struct buffer names;
     size_t n = 0;
     int code;
 
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (is_for(json_array_get(list, i), vulnerability) && standing_at(list, i) > best) {
+            best = standing_at(list, i);
+        }
+    }
     buffer_init(&names, CLI_URL_MAX);
     for (size_t i = 0; i < json_array_size(list); i++) {
-        if (is_for(json_array_get(list, i), vulnerability) && n++ < NAMES_SHOWN) {
+        if (is_for(json_array_get(list, i), vulnerability) && standing_at(list, i) == best &&
+            n++ < NAMES_SHOWN) {
             *out = cli_text(json_array_get(list, i), "name");
             buffer_print(&names, "%s%s", n > 1 ? ", " : "", *out);
         }

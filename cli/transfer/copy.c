@@ -20,6 +20,7 @@
 #include "cli/transfer/release.h"
 #include "cli/transfer/target_check.h"
 #include "cli/transfer/thread_pool.h"
+#include "promotion/record/attachment.h"
 #include "store/catalog/name.h"
 
 #include <stdatomic.h>
@@ -139,6 +140,22 @@ static enum error judge_conflict(struct image_job *job, struct reason *why)
 
 /* --- images ----------------------------------------------------------------------------------- */
 
+/* Is it the tag of an attachment whose image is about to enter the stage? */
+static bool comes_with_subject(const struct image_job *job)
+{
+    const struct plan_repository *repository = job->repository;
+    struct digest subject, found;
+    char text[DIGEST_TEXT_MAX];
+    struct reason why;
+
+    if (job->tag->name == NULL || !attachment_subject(bytes_of_string(job->tag->name), &subject)) {
+        return false;
+    }
+    digest_format(&subject, text);
+    return target_resolve(job->options->target, repository->target, text, &found, &why) != OK &&
+           find_there(job, text, &found, &why) == OK;
+}
+
 static void begin_order(struct image_job *job, const char *target)
 {
     job->order = (struct image_order){.source = job->repository->source,
@@ -149,6 +166,10 @@ static void begin_order(struct image_job *job, const char *target)
                                       .refuses_sparse = target_pretends(job->options->target) &&
                                                         !job->repository->allows_sparse,
                                       .content = job->content};
+    if (job->tag->is_staged && target_pretends(job->options->target)) {
+        job->order.refuses_attached_images = true;
+        job->order.is_attachment = comes_with_subject(job);
+    }
 }
 
 /* In a temporary repository, the tag replaces only the copy of an earlier run. */

@@ -43,7 +43,8 @@ struct image {
     struct digest_set seen; /* Visited manifests: lists of referrers may be circular. */
     /* The levels from the outermost index that the cluster lacks down to the current manifest. */
     unsigned new_levels;
-    size_t n_gaps; /* Manifests that the source names, but does not have. */
+    bool is_attached; /* The current manifest is a referrer, or a part of one. */
+    size_t n_gaps;    /* Manifests that the source names, but does not have. */
     /* While its blobs are copied, the copier's lock guards these, and order->has_changed. */
     enum error error;
     struct reason why;
@@ -362,6 +363,7 @@ static enum error copy_referrers(struct image *image, const struct digest *subje
     struct source *source = image->copier->source;
     bool had_changed = image->order->has_changed;
     unsigned new_levels = image->new_levels;
+    bool was_attached = image->is_attached;
     size_t n_gaps = image->n_gaps;
     struct digests digests = {};
     enum error error;
@@ -376,11 +378,13 @@ static enum error copy_referrers(struct image *image, const struct digest *subje
     } else if (digests.n > DIGESTS_MAX) {
         error = fail(why, ERROR_TOO_LARGE, "more than %u signatures refer to it", DIGESTS_MAX);
     }
+    image->is_attached = true;
     image->new_levels = 0; /* An attachment is not a part of the indexes above its subject. */
     for (size_t i = 0; i < digests.n && error == OK; i++) {
         error = copy_part(image, &digests.items[i], "the attachment", depth, why);
     }
     image->new_levels = new_levels;
+    image->is_attached = was_attached;
     image->n_gaps = n_gaps;
     if (!image->order->only_compares) { /* A new signature leaves the image the same. */
         image->order->has_changed = had_changed;
@@ -423,6 +427,16 @@ static enum error copy_news(struct image *image, const struct digest *digest, un
 
 /* --- manifests -------------------------------------------------------------------------------- */
 
+static bool has_runnable(const struct manifest *manifest, enum reference_kind kind)
+{
+    for (size_t i = 0; i < manifest->n_references; i++) {
+        if (manifest->references[i].kind == kind && manifest->references[i].is_runnable) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Copy the manifests and blobs that a manifest refers to. */
 static enum error copy_content(struct image *image, const struct manifest *manifest, unsigned depth,
                                struct reason *why)
@@ -430,6 +444,13 @@ static enum error copy_content(struct image *image, const struct manifest *manif
     size_t n_gaps = image->n_gaps;
     enum error error = OK;
 
+    if (image->order->refuses_attached_images &&
+        (image->is_attached || image->order->is_attachment) &&
+        has_runnable(manifest, REFERENCE_CONFIG) && has_runnable(manifest, REFERENCE_LAYER)) {
+        return fail(why, ERROR_DENIED,
+                    "a stage would refuse it, because it is a runnable image that is attached to "
+                    "another: delete it in the source");
+    }
     for (size_t i = 0; i < manifest->n_references && error == OK; i++) {
         const struct reference *child = &manifest->references[i];
         char what[PLATFORM_TEXT_MAX + 16];

@@ -42,8 +42,10 @@ struct image_order {
     struct digest_set *parts;
     bool only_compares; /* For image_copy_news(): set has_changed instead of copying anything. */
     /* For dry runs, which send nothing that the cluster could refuse. */
-    bool refuses_sparse; /* Fail an index that lacks platforms. */
-    json_t *content;     /* Gets the digests of the manifests and blobs to copy. May be NULL. */
+    bool refuses_sparse;          /* Fail an index that lacks platforms. */
+    bool refuses_attached_images; /* Fail if an attachment can be run, as a stage does. */
+    bool is_attachment;           /* The ordered manifest is one itself. */
+    json_t *content; /* Gets the digests of the manifests and blobs to copy. May be NULL. */
     /* Results. */
     bool has_changed;         /* The cluster lacked the image, or some of its content. */
     struct reason lacks;      /* Parts that the source names, but does not have; "": none. */

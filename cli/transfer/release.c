@@ -14,6 +14,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 constexpr unsigned TIMEOUT_MS = 300000;
 
@@ -168,6 +169,18 @@ static json_t *take_untagged(const struct plan_repository *repository, size_t *n
     return digests;
 }
 
+/* Users have to correct the source, of which the temporary repository is only a copy. The caller
+ * frees the result. */
+static char *name_source(const struct plan_repository *repository, const char *message)
+{
+    const char *at = strstr(message, repository->staging);
+
+    return memory_string(at == NULL
+                             ? message
+                             : CLI_PATH("%.*sthe source's %s%s", (int)(at - message), message,
+                                        repository->source, at + strlen(repository->staging)));
+}
+
 /* Returns true if the stage has changed. If it lacks some images, repository->why says why. */
 static bool bring(const struct cli_client *client, struct plan_repository *repository)
 {
@@ -188,7 +201,11 @@ static bool bring(const struct cli_client *client, struct plan_repository *repos
                 memory_string("the cluster did not respond: run the same command again");
         } else if (reply.status != 200 && reply.status != 201) {
             repository->is_waiting = reply.status == 202;
-            repository->why = memory_string(message_of(&reply));
+            repository->why = name_source(repository, message_of(&reply));
+        }
+        /* A refused attachment would otherwise stay there after it was deleted in the source. */
+        if (reply.status == 400) {
+            remove_staging(client, repository->staging);
         }
         has_changed = has_changed || reply.status == 201;
         cli_reply_release(&reply);

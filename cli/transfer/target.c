@@ -157,13 +157,19 @@ enum error target_find(struct target *target, const char *repository, const char
                        struct target_image *out, struct reason *why)
 {
     char path[PATH_SIZE];
-    const struct endpoint_ask ask = {.method = "HEAD", .path = path, .headers = {ACCEPT}};
+    struct endpoint_ask ask = {.method = "HEAD", .path = path, .headers = {ACCEPT}};
     struct endpoint_answer answer;
     enum error error;
 
     *out = (struct target_image){.is_whole = false};
     snprintf(path, sizeof path, "/v2/%s/manifests/%s" STORED, repository, reference);
     error = endpoint_ask(target->endpoint, &ask, &answer, why);
+    if (error == OK && answer.status == 403) { /* Only the answer to a GET has the reason. */
+        endpoint_answer_release(&answer);
+        ask.method = "GET";
+        ask.limit = MANIFEST_SIZE_MAX;
+        error = endpoint_ask(target->endpoint, &ask, &answer, why);
+    }
     if (error == OK && (answer.status == 200 || answer.status == 206)) {
         *out = (struct target_image){answer.digest, answer.status == 200};
     } else if (error == OK && answer.status != 404) {

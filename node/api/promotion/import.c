@@ -118,7 +118,7 @@ struct check {
     struct bytes repository;
     struct import_image *images;
     size_t n;
-    bool is_release, needs_vote;
+    bool wants_release, is_release, needs_vote;
     struct reason refusal; /* Empty: the cluster would take the images. */
 };
 
@@ -206,17 +206,17 @@ static void judge_pushes(struct check *check)
 static void judge(struct check *check)
 {
     struct api_call *call = check->call;
-    bool wants_release = json_is_true(json_object_get(call->body, "as_release"));
     struct write_rule rule;
     struct reason why;
 
-    if (wants_release && !exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)) {
+    if (check->wants_release &&
+        !exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)) {
         check->is_release = true;
         reason_set(&check->refusal, "only an administrator of the cluster may use --as-release");
         return;
     }
     catalog_write_rule(call->txn, check->repository, &rule);
-    check->is_release = wants_release && rule.mode == WRITE_PROMOTION_ONLY;
+    check->is_release = check->wants_release && rule.mode == WRITE_PROMOTION_ONLY;
     if (!check->is_release) {
         check->repository = exchange_repository(call->exchange, check->repository);
         judge_pushes(check);
@@ -250,6 +250,9 @@ enum error import_check_post(struct api_call *call)
     enum error error = api_check_members(call, "the import", allowed);
 
     error = error != OK ? error : take_name(call->body, "repository", &check.repository, call->why);
+    error = error != OK ? error
+                        : document_bool(call->body, "the import", "as_release",
+                                        &check.wants_release, call->why);
     error = error != OK ? error : take_images(&check);
     if (error == OK) {
         judge(&check);

@@ -386,7 +386,7 @@ def test_a_promotion_only_stage_is_filled_by_an_import(cluster, hub, tmp_path):
     # Like after a run that was interrupted before it removed its temporary repository.
     assert cluster.push_image(1, f"caisson-import/{name}/prod/web", "1", "left behind")
     again = import_json(cluster, hub.url, "--into", f"{name}/prod", "--as-release")
-    assert (again["same"], again["copied"], again["bytes"]) == (2, 0, 0), again
+    assert (again["same"], again["copied"], again["bytes"]) == (3, 0, 0), again
     assert digest(cluster, f"caisson-import/{name}/prod/web", "1") is None
     pushed = cluster.put_manifest(1, f"{name}/prod/web", "3", cluster.image("x")[2])
     assert pushed.status in (403, 409), pushed

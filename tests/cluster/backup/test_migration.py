@@ -5,6 +5,7 @@ import json
 import pytest
 
 import command
+from api import put_json
 from docker_registry import PROGRAM, DockerRegistry
 from importing import check_content, digest, import_json, referrers, tags
 from migration import OldRegistry, apply, move, pipeline
@@ -181,11 +182,34 @@ def test_a_dry_run_meets_rights_and_incomplete_indexes(cluster, old, team):
     both(cluster, old, fails_with="linux/arm64")
 
 
+def test_a_dry_run_sees_an_image_that_is_attached_to_another(cluster, old, team):
+    image = old.push(f"{team}/web", "1.0.0", [b"one"])
+    old.push(f"{team}/web", signature_tag(image), [b"a program"])
+    both(cluster, old, "--as-release", fails_with="runnable")
+    old.delete_tag(f"{team}/web", signature_tag(image))
+    both(cluster, old, "--as-release")
+    assert tags(cluster, f"{team}/web") == {"1.0.0": image}
+
+
 def test_a_time_limit_for_untagged_images_is_named(cluster, old, team):
     old.push(f"{team}/web", "1.0.0", [b"one"])
     assert "deletes an untagged image" not in json.dumps(move(cluster, old.url))
     command.run(cluster, "gc", "update", "--untagged", "30d", "--repositories", f"{team}/**")
     assert "nobody has pulled for 30d" in json.dumps(move(cluster, old.url))
+
+
+def test_malformed_lists_of_images_are_refused(cluster, team):
+    image = cluster.push_image(1, f"{team}/dev/web", "1.0.0", team)
+    request = {"repository": f"{team}/web"}
+    for more in ({"tags": []}, {"tags": {"a/b": image}}, {"tags": {"1": 7}}, {"digests": {}}, {"digests": ["x"]},
+                 {"as_release": 1}):
+        assert put_json(cluster, 1, "/api/v1/imports/check", request | more, "POST").status == 400, more
+    request["from"] = f"{team}/dev/web"
+    for untagged in ("x", [None], [image] * 1001):
+        assert put_json(cluster, 1, "/api/v1/imports", request | {"untagged": untagged}, "POST").status == 400
+    missing = request | {"untagged": ["sha256:" + "0" * 64]}
+    assert put_json(cluster, 1, "/api/v1/imports", missing, "POST").status == 404
+    assert [put_json(cluster, 1, "/api/v1/imports", request, "POST").status for _ in range(2)] == [201, 200]
 
 
 @pytest.mark.long

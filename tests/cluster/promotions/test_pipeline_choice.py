@@ -1,4 +1,5 @@
 """Without --pipeline, another team's pipeline does not change what a command does."""
+import datetime
 import json
 
 import pytest
@@ -70,3 +71,12 @@ def test_a_pipeline_whose_stage_is_closed_to_the_job_is_not_read(company):
 def test_equal_rights_are_not_guessed(company):
     job = robot(company, "both", "--grant=pull:prod/shop/**", "--grant=pull:prod/pay/**")
     assert "--pipeline: pay, shop" in command.run(company, "stage", "lockfile", "prod", auth=job, code=64)
+
+
+def test_another_teams_exception_does_not_count(company):
+    until = str(datetime.date.today() + datetime.timedelta(days=7))
+    for team in ("shop", "base"):
+        command.run(company, "exception", "create", "CVE-2026-1111", "--repositories", f"prod/{team}/**",
+                    "--until", until, "--reason", f"accepted by {team}", "--owner", f"*/{team}/**")
+    job = robot(company, "lead", "--grant=admin:*/shop/**", "--grant=pull:prod/base/**")
+    assert "accepted by shop" in command.run(company, "exception", "show", "CVE-2026-1111", auth=job)

@@ -70,6 +70,16 @@ class OldRegistry:
             children.append((platform, self.push(name, seed + platform, digest_of(manifest)), len(manifest)))
         self.client.push_index(name, tag, children)
 
+    def sign(self, name, image):
+        """Attaches a manifest with the media types of cosign's signatures."""
+        def blob(media_type, content):
+            return {"mediaType": media_type, "size": len(content), "digest": self.client.push_blob(1, name, content)}
+
+        manifest = {"schemaVersion": 2, "mediaType": MANIFEST, "config": blob(caisson.CONFIG, b"{}"),
+                    "layers": [blob("application/vnd.dev.cosign.simplesigning.v1+json", json.dumps([image]).encode())]}
+        tag = image.replace(":", "-") + ".sig"
+        caisson.expect(self.client.put_manifest(1, name, tag, json.dumps(manifest).encode()), 201)
+
     def fill(self, prefixes):
         """Makes 200 repositories with the release 1.0.0. Some also get a signature, an index or a moved tag."""
         def fill_one(number):
@@ -78,7 +88,7 @@ class OldRegistry:
                 self.push(name, f"{name} forgotten", "latest")
             image = self.push(name, f"{name} 1.0.0", "1.0.0", "latest")
             if number % 10 == 1:
-                self.push(name, f"{name} signature", image.replace(":", "-") + ".sig")
+                self.sign(name, image)
             if number % 10 == 2:
                 self.push_index(name, f"{name} index", "0.9.0")
 
