@@ -83,13 +83,14 @@ static const char create_usage[] =
     "                           `caisson help user create`\n"
     "  --directory NAME:GROUP   include a directory group, by its full name\n"
     "  --claim ISSUER:VALUE     include users whose token from this issuer has the\n"
-    "                           group VALUE\n" EDIT_OWNER_HELP(
-        "          ") "\n"
-                      "Each option except --owner may be repeated.\n"
-                      "\n"
-                      "Examples:\n"
-                      "  caisson group create web --member alice --grant 'developer:dev/web/**'\n"
-                      "  caisson group create ops --directory 'corp:CN=Ops,DC=example,DC=com'\n";
+    "                           group VALUE\n"
+    "  --owner PATTERN          the team that manages it: '*/shop/**'\n"
+    "\n"
+    "Each option except --owner may be repeated.\n"
+    "\n"
+    "Examples:\n"
+    "  caisson group create web --member alice --grant 'developer:dev/web/**'\n"
+    "  caisson group create ops --directory 'corp:CN=Ops,DC=example,DC=com'\n";
 
 static const struct cli_option create_options[] = {CLI_OPTION("--member", given.members.all),
                                                    CLI_OPTION("--grant", given.grants.all),
@@ -110,15 +111,15 @@ static const char update_usage[] =
     "  --add-claim ISSUER:VALUE       include users with the group VALUE in a token\n"
     "  --remove-claim ISSUER:VALUE    remove this mapping\n"
     "  --lift-deny                    remove members even if they gain access because\n"
-    "                                 the group's deny rules no longer apply to "
-    "them\n" EDIT_OWNER_HELP("                ") EDIT_DISOWN_HELP(
-        "                ") "\n"
-                            "Changes only the options that you specify. You can repeat --add and "
-                            "--remove\n"
-                            "options.\n"
-                            "\n"
-                            "Example:\n"
-                            "  caisson group update web --add-member carol --remove-member bob\n";
+    "                                 the group's deny rules no longer apply to them\n"
+    "  --owner PATTERN                the team that manages it: '*/shop/**'\n"
+    "  --unset owner                  leave it to the cluster's administrators\n"
+    "\n"
+    "Changes only the options that you specify. You can repeat --add and --remove\n"
+    "options.\n"
+    "\n"
+    "Example:\n"
+    "  caisson group update web --add-member carol --remove-member bob\n";
 
 static const struct cli_option update_options[] = {
     EDIT_LIST_OPTIONS("member", given.members),

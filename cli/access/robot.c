@@ -106,14 +106,14 @@ static const char create_usage[] =
     "  --grant ACTIONS:PATTERN  grant permissions to the robot; see\n"
     "                           `caisson help user create`\n"
     "  --for DURATION           how long the key is valid; default: 90d, which is\n"
-    "                           the most for a team's lead\n" EDIT_OWNER_HELP(
-        "          ") "\n"
-                      "Prints the key, which is shown only once. Clients log in with the robot's "
-                      "name\n"
-                      "and this key.\n"
-                      "\n"
-                      "Example:\n"
-                      "  caisson robot create ci --person admin --grant 'pull,push:dev/**'\n";
+    "                           the most for a team's lead\n"
+    "  --owner PATTERN          the team that manages it: '*/shop/**'\n"
+    "\n"
+    "Prints the key, which is shown only once. Clients log in with the robot's name\n"
+    "and this key.\n"
+    "\n"
+    "Example:\n"
+    "  caisson robot create ci --person admin --grant 'pull,push:dev/**'\n";
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--grant", given.grants),
@@ -137,14 +137,15 @@ static const char update_usage[] =
     "\n"
     "  --add-grant GRANT     add a grant, in the form ACTIONS:PATTERN\n"
     "  --remove-grant GRANT  remove actions from a pattern's grant\n"
-    "  --person USER         change the responsible user\n" EDIT_OWNER_HELP("       ")
-        EDIT_DISOWN_HELP("       ") "\n"
-                                    "Changes only the options that you specify. Existing keys "
-                                    "remain valid. To create\n"
-                                    "a new key, use `caisson robot rotate`.\n"
-                                    "\n"
-                                    "Example:\n"
-                                    "  caisson robot update ci --add-grant 'pull:base/**'\n";
+    "  --person USER         change the responsible user\n"
+    "  --owner PATTERN       the team that manages it: '*/shop/**'\n"
+    "  --unset owner         leave it to the cluster's administrators\n"
+    "\n"
+    "Changes only the options that you specify. Existing keys remain valid. To create\n"
+    "a new key, use `caisson robot rotate`.\n"
+    "\n"
+    "Example:\n"
+    "  caisson robot update ci --add-grant 'pull:base/**'\n";
 
 static const struct cli_option update_options[] = {
     CLI_OPTION("--add-grant", given.more),

@@ -25,14 +25,11 @@ struct edit_list {
 extern struct cli_list edit_unset;
 #define EDIT_UNSET_OPTION CLI_OPTION("--unset", edit_unset)
 
-/* For the kinds that can have an owner: the option, its row among the members, its column in lists,
- * and its help. at: the blanks that align the help with that of the other options. */
+/* For the kinds that can have an owner: the option, its row among the members, and its column. */
 extern const char *edit_owner;
-#define EDIT_OWNER_OPTION    CLI_OPTION("--owner", edit_owner)
-#define EDIT_OWNER_MEMBER    {"owner", "owner", &edit_owner, .is_kept = true}
-#define EDIT_OWNER_COLUMN    {"OWNER", "owner", .absent = "-", .is_optional = true}
-#define EDIT_OWNER_HELP(at)  "  --owner PATTERN" at "the team that manages it: '*/shop/**'\n"
-#define EDIT_DISOWN_HELP(at) "  --unset owner  " at "leave it to the cluster's administrators\n"
+#define EDIT_OWNER_OPTION CLI_OPTION("--owner", edit_owner)
+#define EDIT_OWNER_MEMBER {"owner", "owner", &edit_owner, .is_kept = true}
+#define EDIT_OWNER_COLUMN {"OWNER", "owner", .absent = "-", .is_optional = true}
 
 enum edit_type {
     EDIT_TEXT,   /* Also durations, which the server reads. */

@@ -260,8 +260,8 @@ static bool is_name(const char *text)
     "  --secret NAME                   sign requests with this file in\n"                          \
     "                                  webhook_secrets\n"                                          \
     "  --secret-header HEADER          also send that secret in this header\n"                     \
-    "  --paused yes|no                 with yes, queue events until you set it to "                \
-    "no\n" EDIT_OWNER_HELP("                 ")
+    "  --paused yes|no                 with yes, queue events until you set it to no\n"            \
+    "  --owner PATTERN                 the team that manages it: '*/shop/**'\n"
 
 static const struct cli_option create_options[] = {OPTIONS, {}};
 static const struct cli_option update_options[] = {

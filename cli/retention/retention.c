@@ -428,7 +428,8 @@ static int run_why(const struct cli_args *args)
     "                                  this time\n"                                                \
     "  --keep-all                      keep all tags, whatever other rules say\n"                  \
     "  --undo DURATION                 how long `caisson tag restore` can restore an\n"            \
-    "                                  image; default: 7d\n" EDIT_OWNER_HELP("                 ")
+    "                                  image; default: 7d\n"                                       \
+    "  --owner PATTERN                 the team that manages it: '*/shop/**'\n"
 
 static const struct cli_option create_options[] = {
     CLI_OPTION("--repositories", given.repositories.all),

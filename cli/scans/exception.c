@@ -357,20 +357,18 @@ static const char create_usage[] =
     "  --reason TEXT           why the vulnerability is acceptable\n"
     "  --package NAME          accept it only in this package\n"
     "  --name NAME             the exception's name (default: derived from the CVE,\n"
-    "                          the pattern and the package)\n" EDIT_OWNER_HELP(
-        "         ") "\n"
-                     "Accepts one vulnerability for a limited time. Gates of type "
-                     "\"vulnerabilities\"\n"
-                     "ignore it, unless it is on their deny list. Approvals remain valid. If the\n"
-                     "pattern can match a stage whose pipeline has the \"changes\" setting, the\n"
-                     "exception waits for that pipeline's approvers (exit code 3). Administrators "
-                     "can\n"
-                     "create exceptions, and so can leads, if their team's pipeline has that "
-                     "setting.\n"
-                     "\n"
-                     "Example:\n"
-                     "  caisson exception create CVE-2026-1111 --repositories prod/shop/web \\\n"
-                     "    --until 2099-01-31 --reason \"The affected parser is not used\"\n";
+    "                          the pattern and the package)\n"
+    "  --owner PATTERN         the team that manages it: '*/shop/**'\n"
+    "\n"
+    "Accepts one vulnerability for a limited time. Gates of type \"vulnerabilities\"\n"
+    "ignore it, unless it is on their deny list. Approvals remain valid. If the\n"
+    "pattern can match a stage whose pipeline has the \"changes\" setting, the\n"
+    "exception waits for that pipeline's approvers (exit code 3). Administrators can\n"
+    "create exceptions, and so can leads, if their team's pipeline has that setting.\n"
+    "\n"
+    "Example:\n"
+    "  caisson exception create CVE-2026-1111 --repositories prod/shop/web \\\n"
+    "    --until 2099-01-31 --reason \"The affected parser is not used\"\n";
 
 static const char update_usage[] =
     "Usage: caisson exception update NAME|CVE [OPTIONS]\n"
@@ -379,15 +377,15 @@ static const char update_usage[] =
     "  --until DATE            when the exception expires\n"
     "  --reason TEXT           why the vulnerability is acceptable\n"
     "  --package NAME          accept it only in this package\n"
-    "  --unset package         accept it in any package\n" EDIT_OWNER_HELP("         ")
-        EDIT_DISOWN_HELP(
-            "         ") "\n"
-                         "Changes only the settings that you specify, and makes you the author. "
-                         "Widening\n"
-                         "or extending an exception needs the same approvals as creating it.\n"
-                         "\n"
-                         "Example:\n"
-                         "  caisson exception update CVE-2026-1111 --until 2099-02-28\n";
+    "  --unset package         accept it in any package\n"
+    "  --owner PATTERN         the team that manages it: '*/shop/**'\n"
+    "  --unset owner           leave it to the cluster's administrators\n"
+    "\n"
+    "Changes only the settings that you specify, and makes you the author. Widening\n"
+    "or extending an exception needs the same approvals as creating it.\n"
+    "\n"
+    "Example:\n"
+    "  caisson exception update CVE-2026-1111 --until 2099-02-28\n";
 
 /* Not CLI_ONE_NAME(), because ids such as RHSA-2026:1234 have a colon. */
 #define ONE_EXCEPTION {1, 1, "specify one exception, by its name or its vulnerability"}
