@@ -54,7 +54,7 @@ const char *read_only_cve(const json_t *ids)
             cve_count_add(&count, json_string_value(json_array_get(ids, i)));
         }
     }
-    return cve_count_only(count);
+    return cve_count_name(count, NULL);
 }
 
 size_t read_severity(const json_t *rating, double score)

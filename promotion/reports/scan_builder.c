@@ -1,6 +1,8 @@
 #include "promotion/reports/scan_builder.h"
 
+#include "base/assert.h"
 #include "base/digest.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/letters.h"
@@ -12,17 +14,38 @@
 #include <stdlib.h>
 #include <strings.h>
 
-/* While a report is built, its rows are JSON objects whose lists are sets: objects with the texts
- * as keys. Where two rows of one finding or package differ in a text, the first in the order of
- * bytes stays, so that the order of the report does not matter. */
+/* Each call is kept as a mention, which takes little more memory than its texts. At the end, the
+ * mentions are sorted, and those of one package or finding are merged into a row of the blob. A row
+ * is a JSON object whose lists are sets at first: objects with the texts as keys. That takes ten
+ * times the memory, so only one row exists at a time. Where two mentions differ in a text, the
+ * first in the order of bytes stays, so that the order of the report does not matter. */
 
 constexpr size_t URL_MAX = 300; /* In bytes. */
 constexpr size_t ROW_COST = 64; /* About the bytes of a row without its texts. */
 
+/* The members of rows that are texts or sets of texts. OWN is the ID that comes first. */
+enum member : char { NAME = 1, VERSION, OWN, TITLE, URL, PURLS, PATHS, MODULES, IDS, FIXED };
+constexpr enum member FIRST_SET = PURLS;
+
+static const char *const member_names[] = {
+    [NAME] = "name", [VERSION] = "version", [OWN] = "own",     [TITLE] = "title",
+    [URL] = "url",   [PURLS] = "purls",     [PATHS] = "paths", [MODULES] = "modules",
+    [IDS] = "ids",   [FIXED] = "fixed"};
+
+struct scan_mention {
+    /* Texts that end with NUL. The first is the key of a package, or the name of a finding in
+     * capitals. Each other one begins with its enum member, and an empty one ends them. */
+    char *texts;
+    const char *package; /* The key of its package. */
+    uint32_t number;     /* For a package: its place in the blob, once that is known. */
+    uint8_t severity, tenths;
+    bool is_fixable;
+};
+
 void scan_builder_open(struct scan_builder *out)
 {
-    *out = (struct scan_builder){
-        .packages = json_object(), .findings = json_object(), .versions = json_object()};
+    *out = (struct scan_builder){.versions = json_object()};
+    buffer_init(&out->texts, SIZE_MAX / 8); /* charge() limits it. */
 }
 
 void scan_builder_refuse(struct scan_builder *builder, const char *what)
@@ -67,53 +90,55 @@ static bool charge(struct scan_builder *builder, size_t size)
     return builder->error == OK;
 }
 
-/* --- the members of rows ---------------------------------------------------------------------- */
+/* --- mentions --------------------------------------------------------------------------------- */
 
 static const char *or_empty(const char *text)
 {
     return text != NULL ? text : "";
 }
 
-static json_t *row_at(json_t *table, const json_t *key)
+static void add_text(struct scan_builder *builder, enum member member, const char *text)
 {
-    json_t *row = json_object_get(table, json_string_value(key));
-
-    if (row == NULL) {
-        row = json_object();
-        json_object_set_new(table, json_string_value(key), row);
-    }
-    return row;
-}
-
-static void keep_first(json_t *row, const char *key, const char *text)
-{
-    const char *kept = or_empty(json_member_string(row, key));
-
-    if (text[0] != '\0' && (kept[0] == '\0' || strcmp(text, kept) < 0)) {
-        json_object_set_new(row, key, json_string(text));
+    if (charge(builder, strlen(text) + 3)) {
+        buffer_append_byte(&builder->texts, (uint8_t)member);
+        buffer_append(&builder->texts, bytes_of(text, strlen(text) + 1));
     }
 }
 
-static void add_text(struct scan_builder *builder, json_t *row, const char *key, const char *text)
-{
-    if (!charge(builder, strlen(text) + 3)) {
-        return;
-    }
-    if (json_object_get(row, key) == NULL) {
-        json_object_set_new(row, key, json_object());
-    }
-    json_object_set_new(json_object_get(row, key), text, json_null());
-}
-
-static void add_texts(struct scan_builder *builder, json_t *row, const char *key,
-                      const json_t *texts)
+static void add_texts(struct scan_builder *builder, enum member member, const json_t *texts)
 {
     if (json_string_length(texts) > 0) {
-        add_text(builder, row, key, json_string_value(texts));
+        add_text(builder, member, json_string_value(texts));
     }
     for (size_t i = 0; i < json_array_size(texts) && charge(builder, 1); i++) {
-        add_texts(builder, row, key, json_array_get(texts, i));
+        add_texts(builder, member, json_array_get(texts, i));
     }
+}
+
+/* Takes the texts that were added since the last mention. The result is valid until the next one.
+ */
+static struct scan_mention *add_mention(struct scan_builder *builder,
+                                        struct scan_mentions *mentions, const char *key)
+{
+    size_t size = strlen(key) + 1;
+    char *texts;
+
+    buffer_append_byte(&builder->texts, '\0');
+    CHECK(buffer_status(&builder->texts) == OK);
+    texts = memory_alloc(size + builder->texts.size);
+    memcpy(mempcpy(texts, key, size), builder->texts.data, builder->texts.size);
+    buffer_clear(&builder->texts);
+    mentions->all = array_grow(mentions->all, mentions->n, &mentions->room, sizeof *mentions->all);
+    mentions->all[mentions->n] = (struct scan_mention){.texts = texts, .package = texts};
+    return &mentions->all[mentions->n++];
+}
+
+static void mentions_release(struct scan_mentions *mentions)
+{
+    for (size_t i = 0; i < mentions->n; i++) {
+        free(mentions->all[i].texts);
+    }
+    free(mentions->all);
 }
 
 /* --- packages --------------------------------------------------------------------------------- */
@@ -123,33 +148,34 @@ static json_t *version_key(const char *name, const char *version)
     return scan_package_key(NULL, name, scan_bare_version(version));
 }
 
-/* Returns its key, which the caller owns; NULL if the report is refused. */
-static json_t *add_package(struct scan_builder *builder, const struct reported_package *package)
+/* Returns its key, which is borrowed from the builder; NULL if the report is refused. */
+static const char *add_package(struct scan_builder *builder, const struct reported_package *package)
 {
-    const char *name = or_empty(package->name), *version = or_empty(package->version);
-    json_t *key, *row, *known;
+    const char *name = or_empty(package->name), *version = or_empty(package->version), *kept;
+    json_t *key, *known;
 
-    if (!charge(builder, ROW_COST + strlen(name) + strlen(version))) {
+    if (!charge(builder, ROW_COST)) {
         return NULL;
     }
-    key = scan_package_key(package->purl, name, version);
-    row = row_at(builder->packages, key);
-    keep_first(row, "name", name);
-    keep_first(row, "version", version);
+    add_text(builder, NAME, name);
+    add_text(builder, VERSION, version);
     if (or_empty(package->purl)[0] != '\0') {
-        add_text(builder, row, "purls", package->purl);
+        add_text(builder, PURLS, package->purl);
     }
-    add_texts(builder, row, "paths", package->paths);
-    add_text(builder, row, "modules", or_empty(package->module));
+    add_texts(builder, PATHS, package->paths);
+    add_text(builder, MODULES, or_empty(package->module));
+    key = scan_package_key(package->purl, name, version);
+    kept = add_mention(builder, &builder->packages, json_string_value(key))->texts;
     known = version_key(name, version);
     json_object_set_new(builder->versions, json_string_value(known), json_null());
     json_decref(known);
-    return key;
+    json_decref(key);
+    return kept;
 }
 
 void scan_builder_add_package(struct scan_builder *builder, const struct reported_package *package)
 {
-    json_decref(add_package(builder, package));
+    (void)add_package(builder, package);
 }
 
 void scan_builder_add_installed(struct scan_builder *builder, const char *name, const char *version)
@@ -165,7 +191,7 @@ void scan_builder_add_installed(struct scan_builder *builder, const char *name, 
 
 /* --- findings --------------------------------------------------------------------------------- */
 
-static void keep_title(json_t *row, const char *text)
+static void add_title(struct scan_builder *builder, const char *text)
 {
     char title[SCAN_TITLE_MAX + 1];
     size_t size = strnlen(text, sizeof title);
@@ -177,11 +203,11 @@ static void keep_title(json_t *row, const char *text)
     if (size > SCAN_TITLE_MAX) {
         letters_mark_cut(title, strlen(title) + 1);
     }
-    keep_first(row, "title", title);
+    add_text(builder, TITLE, title);
 }
 
 /* A part of a link would lead to another page. */
-static void keep_url(json_t *row, const char *text)
+static void add_url(struct scan_builder *builder, const char *text)
 {
     static const char scheme[] = "https://";
     char url[URL_MAX + 1];
@@ -193,38 +219,96 @@ static void keep_url(json_t *row, const char *text)
     if (n > strlen(scheme) && strncmp(text, scheme, strlen(scheme)) == 0 &&
         (text[n] == '\0' || text[n] == ' ')) {
         snprintf(url, sizeof url, "%.*s", (int)n, text);
-        keep_first(row, "url", url);
+        add_text(builder, URL, url);
     }
 }
 
-static void append_ids(struct scan_builder *builder, const json_t *ids, struct buffer *out)
+/* Adds the IDs, which must be the first texts of the mention. Returns the name that tells the
+ * finding from others of its package, in capitals. The caller frees it. */
+static char *add_ids(struct scan_builder *builder, const struct reported_finding *finding)
 {
-    if (json_string_length(ids) > 0 && charge(builder, json_string_length(ids))) {
-        buffer_append(out, json_bytes(ids));
-        buffer_append_byte(out, '\0');
-    }
-    for (size_t i = 0; i < json_array_size(ids) && charge(builder, 1); i++) {
-        append_ids(builder, json_array_get(ids, i), out);
-    }
-}
-
-/* Returns the name that tells the finding from others of its package, in capitals. The caller frees
- * it. */
-static char *name_of(struct scan_builder *builder, const struct reported_finding *finding)
-{
-    struct buffer ids;
+    struct cve_count count = {};
     const char *first;
     char *name;
 
-    buffer_init(&ids, 4 * SCAN_REPORT_MAX); /* More than charge() lets through. */
-    buffer_append(&ids, bytes_of(finding->id, strlen(finding->id) + 1));
-    append_ids(builder, finding->aliases, &ids);
-    first = (const char *)ids.data;
-    name =
-        memory_string(scan_finding_name(&(struct scan_finding){.ids = {first, first + ids.size}}));
+    add_text(builder, IDS, finding->id);
+    add_texts(builder, IDS, finding->aliases);
+    first = buffer_string(&builder->texts);
+    SCAN_TEXT_FOR_EACH (text, ((struct scan_texts){first, first + builder->texts.size})) {
+        cve_count_add(&count, text + 1);
+    }
+    name = memory_string(cve_count_name(count, finding->id));
     letters_to_capitals(name);
-    buffer_release(&ids);
     return name;
+}
+
+void scan_builder_add(struct scan_builder *builder, const struct reported_package *package,
+                      const struct reported_finding *finding)
+{
+    struct scan_mention *mention;
+    const char *key;
+    char *name;
+
+    if (or_empty(finding->id)[0] == '\0') {
+        scan_builder_refuse(builder, "a vulnerability of the report has no id");
+    }
+    key = add_package(builder, package);
+    if (!charge(builder, ROW_COST)) {
+        return;
+    }
+    name = add_ids(builder, finding);
+    add_text(builder, OWN, finding->id);
+    add_texts(builder, FIXED, finding->fixed);
+    add_title(builder, or_empty(finding->title));
+    add_url(builder, or_empty(finding->url));
+    mention = add_mention(builder, &builder->findings, name);
+    mention->package = key;
+    mention->severity = (uint8_t)finding->severity;
+    mention->tenths =
+        finding->score > 0 && finding->score <= 10 ? (uint8_t)(finding->score * 10 + 0.5) : 0;
+    mention->is_fixable = finding->is_fixable;
+    free(name);
+    if (builder->error == OK && builder->findings.n > SCAN_FINDINGS_MAX) {
+        builder->error = fail(&builder->why, ERROR_TOO_LARGE, "it has more than %zu findings",
+                              SCAN_FINDINGS_MAX);
+    }
+}
+
+/* --- rows ------------------------------------------------------------------------------------- */
+
+static int compare_mentions(const void *left, const void *right)
+{
+    const struct scan_mention *a = left, *b = right;
+    int order = strcmp(a->texts, b->texts);
+
+    return order != 0 ? order : strcmp(a->package, b->package);
+}
+
+static void sort_mentions(struct scan_mentions *mentions)
+{
+    if (mentions->n > 0) {
+        qsort(mentions->all, mentions->n, sizeof *mentions->all, compare_mentions);
+    }
+}
+
+/* The end of the sorted mentions that are merged with the one at first. */
+static size_t end_of_row(const struct scan_mentions *mentions, size_t first)
+{
+    size_t end = first + 1;
+
+    while (end < mentions->n && compare_mentions(&mentions->all[first], &mentions->all[end]) == 0) {
+        end++;
+    }
+    return end;
+}
+
+static void keep_first(json_t *row, const char *key, const char *text)
+{
+    const char *kept = or_empty(json_member_string(row, key));
+
+    if (text[0] != '\0' && (kept[0] == '\0' || strcmp(text, kept) < 0)) {
+        json_object_set_new(row, key, json_string(text));
+    }
 }
 
 /* If one of the merged findings has the common name as its own ID, that stays the first. */
@@ -240,75 +324,28 @@ static void keep_own_id(json_t *row, const char *id, const char *name)
     }
 }
 
-static void merge_finding(struct scan_builder *builder, json_t *row,
-                          const struct reported_finding *finding)
+static void merge_texts(json_t *row, const struct scan_mention *mention)
 {
-    json_int_t tenths =
-        finding->score > 0 && finding->score <= 10 ? (json_int_t)(finding->score * 10 + 0.5) : 0;
+    for (const char *at = strchr(mention->texts, '\0') + 1; *at != '\0'; at += strlen(at) + 1) {
+        const enum member member = (enum member)at[0];
+        const char *key = member_names[member], *text = at + 1;
 
-    add_text(builder, row, "ids", finding->id);
-    add_texts(builder, row, "ids", finding->aliases);
-    add_texts(builder, row, "fixed", finding->fixed);
-    if (finding->is_fixable || json_object_get(row, "fixed") != NULL) {
-        json_object_set_new(row, "fixable", json_true());
-    }
-    if ((json_int_t)finding->severity < json_member_int(row, "severity", SEVERITIES)) {
-        json_object_set_new(row, "severity", json_integer((json_int_t)finding->severity));
-    }
-    if (tenths > json_member_int(row, "score", 0)) {
-        json_object_set_new(row, "score", json_integer(tenths));
-    }
-    keep_title(row, or_empty(finding->title));
-    keep_url(row, or_empty(finding->url));
-    (void)charge(builder, ROW_COST + json_member_bytes(row, "title").size +
-                              json_member_bytes(row, "url").size);
-}
-
-void scan_builder_add(struct scan_builder *builder, const struct reported_package *package,
-                      const struct reported_finding *finding)
-{
-    json_t *of_package, *key, *row;
-    char *name;
-
-    if (or_empty(finding->id)[0] == '\0') {
-        scan_builder_refuse(builder, "a vulnerability of the report has no id");
-    }
-    of_package = add_package(builder, package);
-    if (of_package == NULL) {
-        return;
-    }
-    name = name_of(builder, finding);
-    key = json_sprintf("%s\n%s", name, json_string_value(of_package));
-    row = row_at(builder->findings, key);
-    json_object_set_new(row, "package", of_package);
-    keep_own_id(row, finding->id, name);
-    merge_finding(builder, row, finding);
-    json_decref(key);
-    free(name);
-    if (builder->error == OK && json_object_size(builder->findings) > SCAN_FINDINGS_MAX) {
-        builder->error = fail(&builder->why, ERROR_TOO_LARGE, "it has more than %zu findings",
-                              SCAN_FINDINGS_MAX);
+        if (member == OWN) {
+            keep_own_id(row, text, mention->texts);
+        } else if (member < FIRST_SET) {
+            keep_first(row, key, text);
+        } else {
+            if (json_object_get(row, key) == NULL) {
+                json_object_set_new(row, key, json_object());
+            }
+            json_object_set_new(json_object_get(row, key), text, json_null());
+        }
     }
 }
-
-/* --- the blob --------------------------------------------------------------------------------- */
 
 static int compare_texts(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-/* The caller frees the array, whose texts are borrowed from the object. */
-static const char **sorted_keys(json_t *object)
-{
-    const char **keys = memory_alloc_array(json_object_size(object) + 1, sizeof *keys);
-    size_t n = 0;
-
-    for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
-        keys[n++] = json_object_iter_key(at);
-    }
-    qsort(keys, n, sizeof *keys, compare_texts);
-    return keys;
 }
 
 /* Turn a set of the row into a list. first, if it is not NULL, is the member that comes first. */
@@ -316,13 +353,18 @@ static void list_set(json_t *row, const char *key, const char *first)
 {
     json_t *set = json_object_get(row, key), *list;
     const char **texts;
+    size_t n = 0;
 
     if (set == NULL) {
         return;
     }
-    texts = sorted_keys(set);
+    texts = memory_alloc_array(json_object_size(set), sizeof *texts);
+    for (void *at = json_object_iter(set); at != NULL; at = json_object_iter_next(set, at)) {
+        texts[n++] = json_object_iter_key(at);
+    }
+    qsort(texts, n, sizeof *texts, compare_texts);
     list = json_pack("[s*]", first);
-    for (size_t i = 0; i < json_object_size(set); i++) {
+    for (size_t i = 0; i < n; i++) {
         if (first == NULL || strcmp(texts[i], first) != 0) {
             json_array_append_new(list, json_string(texts[i]));
         }
@@ -331,73 +373,105 @@ static void list_set(json_t *row, const char *key, const char *first)
     json_object_set_new(row, key, list);
 }
 
-static void write_row(const json_t *row, struct buffer *out)
+/* Takes the row. */
+static void write_row(json_t *row, struct buffer *out)
 {
     buffer_append_string(out, bytes_ends_with(buffer_view(out), BYTES_LITERAL("[")) ? "" : ",");
     json_write(out, row);
+    json_decref(row);
 }
 
-/* Replaces each row by its number in the table. */
-static void write_packages(json_t *packages, struct buffer *out)
+/* --- the blob --------------------------------------------------------------------------------- */
+
+/* Also gives the mentions their numbers. */
+static void write_packages(struct scan_mentions *packages, struct buffer *out)
 {
-    const char **keys = sorted_keys(packages);
+    uint32_t number = 0;
 
+    sort_mentions(packages);
     buffer_append_string(out, "[");
-    for (size_t i = 0; i < json_object_size(packages); i++) {
-        json_t *row = json_object_get(packages, keys[i]),
-               *modules = json_object_get(row, "modules");
+    for (size_t i = 0; i < packages->n; number++) {
+        json_t *row = json_pack("{s:s, s:s}", "name", "", "version", ""), *modules;
 
+        for (size_t end = end_of_row(packages, i); i < end; i++) {
+            merge_texts(row, &packages->all[i]);
+            packages->all[i].number = number;
+        }
+        modules = json_object_get(row, "modules");
         if (json_object_size(modules) == 1 && json_object_get(modules, "") != NULL) {
             json_object_del(row, "modules");
         }
-        json_object_update_missing_new(row, json_pack("{s:s, s:s}", "name", "", "version", ""));
         list_set(row, "purls", NULL);
         list_set(row, "paths", NULL);
         list_set(row, "modules", NULL);
         write_row(row, out);
-        json_object_set_new(packages, keys[i], json_integer((json_int_t)i));
     }
     buffer_append_string(out, "]");
-    free(keys);
 }
 
-static void finish_finding(json_t *row, size_t severity, const json_t *numbers)
+static int compare_key(const void *key, const void *mention)
 {
-    int tenths = (int)json_member_int(row, "score", 0);
+    return strcmp(key, ((const struct scan_mention *)mention)->texts);
+}
 
+static size_t worst_severity(const struct scan_mention *mentions, size_t n)
+{
+    size_t worst = SEVERITY_UNKNOWN;
+
+    for (size_t i = 0; i < n; i++) {
+        worst = mentions[i].severity < worst ? mentions[i].severity : worst;
+    }
+    return worst;
+}
+
+/* The caller owns the row. */
+static json_t *merge_finding(const struct scan_mention *mentions, size_t n,
+                             const struct scan_mentions *packages)
+{
+    const struct scan_mention *package =
+        bsearch(mentions->package, packages->all, packages->n, sizeof *package, compare_key);
+    json_t *row = json_pack("{s:I, s:s}", "package", (json_int_t)package->number, "severity",
+                            severity_names[worst_severity(mentions, n)]);
+    int tenths = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        merge_texts(row, &mentions[i]);
+        tenths = mentions[i].tenths > tenths ? mentions[i].tenths : tenths;
+        if (mentions[i].is_fixable || json_object_get(row, "fixed") != NULL) {
+            json_object_set_new(row, "fixable", json_true());
+        }
+    }
     list_set(row, "ids", json_member_string(row, "own"));
     json_object_del(row, "own");
     list_set(row, "fixed", NULL);
-    json_object_set(row, "package", json_object_get(numbers, json_member_string(row, "package")));
-    json_object_set_new(row, "severity", json_string(severity_names[severity]));
     if (tenths > 0) {
         json_object_set_new(row, "score", json_sprintf("%d.%d", tenths / 10, tenths % 10));
     }
+    return row;
 }
 
-/* Returns the counts for the summary. */
-static json_t *write_findings(json_t *findings, const json_t *numbers, struct buffer *out)
+/* The packages must have their numbers. Returns the counts for the summary. */
+static json_t *write_findings(struct scan_builder *builder, struct buffer *out)
 {
-    const char **keys = sorted_keys(findings);
+    struct scan_mentions *findings = &builder->findings;
     json_t *counts = json_object();
 
+    sort_mentions(findings);
     for (size_t severity = 0; severity < SEVERITIES; severity++) {
         json_int_t n[2] = {};
 
-        for (size_t i = 0; i < json_object_size(findings); i++) {
-            json_t *row = json_object_get(findings, keys[i]);
+        for (size_t i = 0, end; i < findings->n; i = end) {
+            end = end_of_row(findings, i);
+            if (worst_severity(&findings->all[i], end - i) == severity) {
+                json_t *row = merge_finding(&findings->all[i], end - i, &builder->packages);
 
-            if (json_member_int(row, "severity", -1) == (json_int_t)severity) {
                 n[json_object_get(row, "fixable") != NULL]++;
-                finish_finding(row, severity, numbers);
                 write_row(row, out);
-                json_object_clear(row);
             }
         }
         json_object_set_new(counts, severity_names[severity],
                             json_pack("{s:I, s:I}", "unfixable", n[false], "fixable", n[true]));
     }
-    free(keys);
     return counts;
 }
 
@@ -408,9 +482,9 @@ static void write_report(struct scan_builder *builder, struct buffer *out, json_
     json_t *counts;
 
     buffer_init(&packages, SCAN_REPORT_MAX);
-    write_packages(builder->packages, &packages);
+    write_packages(&builder->packages, &packages);
     buffer_append_string(out, "{\"findings\":[");
-    counts = write_findings(builder->findings, builder->packages, out);
+    counts = write_findings(builder, out);
     buffer_append_string(out, "],\"packages\":");
     buffer_append(out, buffer_view(&packages));
     buffer_append_string(out, "}");
@@ -422,7 +496,7 @@ static void write_report(struct scan_builder *builder, struct buffer *out, json_
             summary, json_pack("{s:o, s:O, s:o*, s:s*}", "report", json_of_digest(&digest),
                                "vulnerabilities", counts, "listsPackages",
                                builder->lists_packages ? json_true() : NULL, "nothing",
-                               json_object_size(builder->findings) == 0 ? builder->nothing : NULL));
+                               builder->findings.n == 0 ? builder->nothing : NULL));
     }
     json_decref(counts);
     buffer_release(&packages);
@@ -435,8 +509,9 @@ enum error scan_builder_close(struct scan_builder *builder, struct buffer *out, 
     if (builder->error == OK) {
         write_report(builder, out, summary);
     }
-    json_decref(builder->packages);
-    json_decref(builder->findings);
+    mentions_release(&builder->packages);
+    mentions_release(&builder->findings);
+    buffer_release(&builder->texts);
     json_decref(builder->versions);
     return builder->error == OK ? OK : fail(why, builder->error, "%s", builder->why.text);
 }

@@ -12,8 +12,14 @@
 
 constexpr size_t SCAN_TITLE_MAX = 160; /* The bytes of a title that are kept. */
 
-/* While a report is built, each finding takes about a kilobyte, however short it is in the blob. */
+/* Each finding takes time and memory, however short it is in the blob. Repeated ones count too. */
 constexpr size_t SCAN_FINDINGS_MAX = 200000;
+
+/* Private: what the calls have said about packages, or about findings. */
+struct scan_mentions {
+    struct scan_mention *all;
+    size_t n, room;
+};
 
 /* The first error sticks, so readers need not check for it. */
 struct scan_builder {
@@ -23,9 +29,10 @@ struct scan_builder {
     /* Private. */
     enum error error;
     struct reason why;
-    json_t *packages, *findings; /* By their keys. */
-    json_t *versions;            /* The names and bare versions of the packages, as keys. */
-    size_t size;                 /* Bytes that were added, also more than once. */
+    struct scan_mentions packages, findings;
+    struct buffer texts; /* The texts of the mention that is being made. */
+    json_t *versions;    /* The names and bare versions of the packages, as keys. */
+    size_t size;         /* Bytes that were added, also more than once. */
 };
 
 /* In these two, all is borrowed UTF-8, and may be NULL if the report does not tell. Each json_t is

@@ -110,9 +110,9 @@ void cve_count_add(struct cve_count *count, const char *id)
     }
 }
 
-const char *cve_count_only(struct cve_count count)
+const char *cve_count_name(struct cve_count count, const char *own)
 {
-    return count.has_several ? NULL : count.first;
+    return count.first != NULL && !count.has_several ? count.first : own;
 }
 
 static struct cve_count count_cves(struct scan_texts ids)
@@ -127,9 +127,7 @@ static struct cve_count count_cves(struct scan_texts ids)
 
 const char *scan_finding_name(const struct scan_finding *finding)
 {
-    const char *cve = cve_count_only(count_cves(finding->ids));
-
-    return cve != NULL ? cve : finding->ids.first;
+    return cve_count_name(count_cves(finding->ids), finding->ids.first);
 }
 
 /* A finding with a package URL is in a set under that, and also under its package's name, where

@@ -18,8 +18,8 @@ struct cve_count {
     bool has_several;
 };
 void cve_count_add(struct cve_count *count, const char *id);
-/* NULL: there is none, or there are several. */
-const char *cve_count_only(struct cve_count count);
+/* The CVE if there is exactly one, and otherwise own, which may be NULL. */
+const char *cve_count_name(struct cve_count count, const char *own);
 
 /* The ID by which findings are told apart: their CVE if they have exactly one, and otherwise the
  * scanner's own ID. Borrowed. */
