@@ -15,7 +15,6 @@
 /* In TABLE_META, LEDGER_MIGRATION_KEY has the key of TABLE_TAG_INTERVALS from which the next
  * command continues. */
 
-constexpr unsigned BUILDS_MAX = 64; /* The most images that are recorded for one name. */
 constexpr unsigned MOVE_WORK = 10;  /* What recording one move counts as. */
 constexpr unsigned OPEN_WORK = 200; /* The same for opening a ledger. */
 
@@ -43,23 +42,13 @@ static bool find_next(const struct migration *migration, size_t prefix_size, str
 
 static void record_tag(struct migration *migration, struct ledger *ledger, struct bytes tag)
 {
-    struct tag_interval move;
-
     migration->work++;
     if (attachment_tag_is(tag)) {
         return;
     }
-    if (identity_is_channel(ledger, tag)) {
-        migration->work += MOVE_WORK * ledger_channel(ledger, tag)->n;
-    } else {
-        INTERVAL_FOR_EACH_BACK (move, ledger->txn, ledger->repository, tag, BUILDS_MAX) {
-            /* A later promotion has recorded its own tags. */
-            if (move.from_ms <= catalog_level_since(ledger->txn, LEVEL_12)) {
-                (void)ledger_adopt(ledger, &move);
-                migration->work += MOVE_WORK;
-            }
-        }
-    }
+    migration->work += MOVE_WORK * (identity_is_channel(ledger, tag)
+                                        ? ledger_channel(ledger, tag)->n
+                                        : ledger_adopt_former(ledger, tag));
     ledger_store(ledger);
 }
 

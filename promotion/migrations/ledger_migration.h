@@ -5,7 +5,8 @@
 
 /* Builds the ledgers (promotion/releases/ledger.h) from the history of tags when the cluster
  * reaches LEVEL_12, in the commands of release_migration.h. It moves no tag and unlists none.
- * Nothing waits for it, because a ledger adopts its newest tags whenever it is opened. */
+ * Nothing waits for it, because a ledger adopts its newest tags whenever it is opened, and a
+ * promotion is also judged by the history of its own tags. */
 
 struct command_context;
 

@@ -13,6 +13,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
+#include "store/catalog/level.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -125,6 +126,22 @@ struct ledger_release *ledger_adopt_image(struct ledger *ledger, const struct di
         }
     }
     return ledger_of_image(ledger, digest, NULL);
+}
+
+size_t ledger_adopt_former(struct ledger *ledger, struct bytes tag)
+{
+    constexpr unsigned BUILDS_MAX = 64; /* The most images that are recorded for one name. */
+    struct tag_interval move;
+    size_t n = 0;
+
+    INTERVAL_FOR_EACH_BACK (move, ledger->txn, ledger->repository, tag, BUILDS_MAX) {
+        /* A later promotion has recorded its own tags. */
+        if (move.from_ms <= catalog_level_since(ledger->txn, LEVEL_12)) {
+            (void)ledger_adopt(ledger, &move);
+            n++;
+        }
+    }
+    return n;
 }
 
 /* --- channels --------------------------------------------------------------------------------- */

@@ -20,6 +20,9 @@ struct ledger_channel *ledger_main(struct ledger *ledger);
 
 /* The release that had the tag in this interval. It is added if the ledger lacks it. */
 struct ledger_release *ledger_adopt(struct ledger *ledger, const struct tag_interval *interval);
+/* Adds the releases that had this tag, which is no channel, before LEVEL_12. Returns their number.
+ */
+size_t ledger_adopt_former(struct ledger *ledger, struct bytes tag);
 /* The image's last release, which is added if the image has only tags that were not recorded.
  * NULL: it has no tag. */
 struct ledger_release *ledger_adopt_image(struct ledger *ledger, const struct digest *digest);

@@ -11,6 +11,7 @@
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
+#include "store/catalog/migrations/releases_cursor.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -56,17 +57,26 @@ void objection_find(struct catalog_txn *txn, const struct stage *stage,
     struct entering entering;
     struct ledger ledger;
     uint64_t entered_ms;
+    bool is_migrated;
 
     if (catalog_level(txn) < LEVEL_12) {
         precedent_find(txn, stage, item, out);
         return;
     }
     ledger_open(txn, stage, item->target, 0, &ledger);
+    /* Before the migration, the ledger lacks old and deleted tags. It cannot tell that a name is
+     * new, but the history tells who had these very tags. */
+    is_migrated = migration_has_passed(txn, LEDGER_MIGRATION_KEY, item->target);
+    for (size_t i = 0; i < item->n_tags && !is_migrated; i++) {
+        if (!identity_is_channel(&ledger, item->tags[i].name)) {
+            (void)ledger_adopt_former(&ledger, item->tags[i].name);
+        }
+    }
     earlier = ledger_adopt_image(&ledger, &item->root);
     entered_ms = earlier != NULL ? earlier->joined_ms : 0;
     entering_run(&ledger, promotion != NULL ? promotion : &manual, item, &entering);
     *out = entering.objection;
-    out->has_new_name = entering.is_new && entering.has_name;
+    out->has_new_name = entering.is_new && entering.has_name && is_migrated;
     judge_image(txn, item, out);
     if (out->kind == OBJECTION_WITHDRAWN) {
         out->is_withdrawn_by_name = withdrawal_find(txn, item->target, &out->earlier).state ==

@@ -219,16 +219,10 @@ static void read_unrecorded(struct withdrawals *withdrawals)
     }
 }
 
-/* The migration's cursor is a key of TABLE_TAG_INTERVALS, before which everything is done. */
 static bool is_migrated(struct catalog_txn *txn, struct bytes repository)
 {
-    struct table_key end = key_of_name(repository);
-    struct bytes cursor;
-
-    end.data[end.size++] = 1; /* After the NUL that ends the name in the keys of its history. */
     return !replays_below(txn, LEVEL_9) &&
-           (table_get(txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) != OK ||
-            bytes_compare(table_key_view(&end), cursor) <= 0);
+           migration_has_passed(txn, RELEASES_MIGRATION_KEY, repository);
 }
 
 static void read_repository(struct withdrawals *withdrawals)

@@ -278,6 +278,8 @@ static void test_channels__the_upgrade_moves_no_tag_and_keeps_the_history(void *
         {"@a/1.4.0, @b/1.5.0, @a/1.5.1, =level12, %s, <@1.5.1", "b -1.5.1 stable=b"},
         {"@a/build-14, @b/build-15+run-7, =level12, %s, <@run-7, *@x/build-15, *@y/run-7",
          "a -build-15 -run-7 stable=a"},
+        /* Only the history of tags tells that the name is not new. */
+        {"@a/1.4.0, @b/1.5.0, <<1, =level12, %s, *b/1.5.0, *b/v1.5.0, *@x/1.5.0", "a stable=a"},
         /* An earlier withdrawal stays listed until it is repeated. */
         {"@a/1.4.0, @b/1.5.0, <1, =level12, %s, <@1.5.0", "a -1.5.0 stable=a"},
         {"@a/2.0.0, @b/1.5.0+stable, @h/1.4.1, -b, =level12, %s, <@1.5.0", "a -1.5.0 stable=a"},
@@ -298,7 +300,7 @@ static void test_channels__the_upgrade_moves_no_tag_and_keeps_the_history(void *
     }
 }
 
-/* Opening a ledger reads only the newest tags, so this needs the migration. */
+/* Opening a ledger reads only the newest tags. */
 static void test_channels__the_migration_finds_an_old_withdrawn_name(void **)
 {
     struct story *story = story_open(LEVEL_11, "", "");
@@ -310,7 +312,7 @@ static void test_channels__the_migration_finds_an_old_withdrawn_name(void **)
         assert_true(
             release_promote(&story->fixture, "test", story_image(story, "c"), tag).is_committed);
     }
-    play(story, "=level12");
+    play(story, "=level12, *@x/build-2");
     assert_true(release_migrate(&story->fixture, 300) > 3);
     play(story, "*@x/build-2, @y/build-200");
     story_end(story);
