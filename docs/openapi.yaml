@@ -1231,7 +1231,7 @@ paths:
               type: object
               required: [retention]
               properties:
-                retention: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/RetentionPut'}}
+                retention: {type: array, minItems: 1, maxItems: 500, items: {$ref: '#/components/schemas/RetentionPut'}}
       responses:
         '200':
           description: One preview for each rule, in the order of the request
@@ -2013,7 +2013,7 @@ paths:
                   exceptions: {type: array, items: {$ref: '#/components/schemas/Exception'}}
                   pending:
                     type: array
-                    description: New and changed exceptions that wait for a vote; only for administrators and voters
+                    description: New and changed exceptions that wait for a vote; only for voters, and for those who may read the team's settings
                     items: {type: object, required: [name, vulnerability, repositories, until, reason, author, pipelines]}
                   is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
         default: {$ref: '#/components/responses/Errors'}
@@ -6841,6 +6841,7 @@ components:
         reason: {type: string}
         author: {type: string, readOnly: true, description: The user who proposed its current form}
         changed: {type: string, format: date-time, readOnly: true}
+        standing: {type: string, enum: [none, guest, reader, member], readOnly: true, description: 'In the list, how much the caller has to do with its repositories'}
         state: {type: string, enum: [active, expiring, expired], readOnly: true, description: It is expiring during its last 7 days}
     Scanner:
       type: object

@@ -363,6 +363,7 @@ static const struct form_field exception[] = {
     {"author", FORM_SHOWN},
     {"changed", FORM_SHOWN},
     {"state", FORM_SHOWN},
+    {"standing", FORM_SHOWN},
     {},
 };
 
