@@ -8,6 +8,7 @@
 #include "node/events/formats.h"
 #include "node/events/post.h"
 #include "store/catalog/events/webhooks.h"
+#include "store/catalog/table.h"
 
 #include <stdio.h>
 
@@ -95,6 +96,8 @@ static uint64_t later_of(uint64_t a, uint64_t b)
 static const struct event *next_in_order(struct lane *lane, struct catalog_txn *txn,
                                          const struct webhook_record *webhook, size_t *work)
 {
+    const uint64_t haste = (table_count(txn, TABLE_WEBHOOKS) + LANE_FEW_WEBHOOKS - 1) /
+                           LANE_FEW_WEBHOOKS;
     struct event_walk walk = {
         .after = lane->examined, .filter = event_filter_of(txn, webhook), .left = *work};
 
@@ -111,7 +114,8 @@ static const struct event *next_in_order(struct lane *lane, struct catalog_txn *
     }
     lane->position = lane->examined;
     lane->n_records += walk.n_records;
-    if (lane->n_records >= UNSTORED_RECORDS_MAX) {
+    if (lane->n_records * haste >= UNSTORED_RECORDS_MAX ||
+        (haste > 1 && lane->position >= lane->to_store + LANE_UNSTORED_MAX / haste)) {
         lane->to_store = lane->position;
         lane->n_records = 0;
     }

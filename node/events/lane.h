@@ -27,6 +27,9 @@ constexpr unsigned LANE_ASKED_MAX_MS =
 /* A position that only passed unwanted events is stored after this many: seldom, but long before
  * the next leader would think that they were dropped. */
 constexpr unsigned LANE_UNSTORED_MAX = 1000;
+/* Each scrape of the metrics reads the events after every stored position. So with more webhooks
+ * than this, positions are stored that much sooner. */
+constexpr unsigned LANE_FEW_WEBHOOKS = 50;
 
 constexpr unsigned LANE_PROBES_MAX = 100; /* After one refusal of the event whose turn it is. */
 

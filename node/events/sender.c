@@ -49,9 +49,10 @@ constexpr unsigned ROLE_POLL_MS = 250; /* Nothing announces that this node has b
 constexpr unsigned TRUST_MS = 1000;
 constexpr unsigned PROGRESS_MS = 1000; /* Between two entries of progress. */
 /* The loop serves clients, too, so a turn has a limit for each webhook, and one that all of them
- * share (struct event_walk). */
+ * share (struct event_walk). The next turn goes on with the webhook at which that was used up. */
 constexpr unsigned WEBHOOK_WORK = 256;
 constexpr unsigned TURN_WORK = 2048;
+constexpr unsigned POST_WORK = 32; /* To start a request. */
 /* There may be thousands of entries a second, and each turn costs something for every webhook. */
 constexpr unsigned TURN_GAP_MS = 20;
 
@@ -70,7 +71,9 @@ struct event_sender {
     struct outbound *outbound;
     struct periodic job;
     struct list receivers;
-    uv_mutex_t lock; /* For changes of that list, and for other threads that read it. */
+    uv_mutex_t lock;      /* For changes of that list, and for other threads that read it. */
+    struct list *counted; /* Under the lock: the link at which event_sender_counts() last ended. */
+    size_t first_place;   /* The next turn sends to the webhooks from this place on. */
     struct change_listener settings, work; /* The second one only while term is set. */
     struct task changed;
     atomic_bool has_changed; /* That task is on its way from the control thread. */
@@ -137,21 +140,20 @@ static uint64_t wait_for_receipts_ms(const struct worker *worker, struct catalog
                : 0;
 }
 
+/* Subtracts from *work what it spends on reading events. */
 static void send_next(struct receiver *receiver, struct catalog_txn *txn,
-                      const struct webhook_record *webhook, uint64_t now_ms)
+                      const struct webhook_record *webhook, uint64_t now_ms, size_t *work)
 {
     struct event_sender *sender = receiver->sender;
     struct lane *lane = &receiver->lane;
     struct post_outcome outcome = {.result = POST_FAILED};
-    size_t share = TURN_WORK / table_count(txn, TABLE_WEBHOOKS);
-    size_t work = share < WEBHOOK_WORK ? share : WEBHOOK_WORK;
 
-    if (!receiver->is_posting && lane->due_ms > now_ms) {
-        lane_look_for_news(lane, txn, webhook, &work);
+    if (lane->due_ms > now_ms) {
+        lane_look_for_news(lane, txn, webhook, work);
     }
     while (!receiver->is_posting && lane->due_ms <= now_ms) {
         const uint64_t due_ms = lane->due_ms;
-        const struct event *event = lane_next(lane, txn, webhook, &work);
+        const struct event *event = lane_next(lane, txn, webhook, work);
         uint64_t wait_ms;
         enum error error;
 
@@ -159,7 +161,7 @@ static void send_next(struct receiver *receiver, struct catalog_txn *txn,
             continue;
         }
         if (event == NULL) {
-            if (work == 0) {
+            if (*work == 0) {
                 periodic_soon(&sender->job, 1); /* After 0, libuv may not poll in between. */
             }
             return;
@@ -182,17 +184,34 @@ static void send_next(struct receiver *receiver, struct catalog_txn *txn,
     }
 }
 
+/* Returns the work that it has done. */
+static size_t serve(struct receiver *receiver, struct catalog_txn *txn,
+                    const struct webhook_record *webhook, uint64_t now_ms)
+{
+    size_t left = WEBHOOK_WORK;
+
+    if (webhook->is_paused || receiver->is_posting) {
+        return 0;
+    }
+    send_next(receiver, txn, webhook, now_ms, &left);
+    return WEBHOOK_WORK - left + (receiver->is_posting ? POST_WORK : 0);
+}
+
 /* --- all receivers ---------------------------------------------------------------------------- */
 
-static struct receiver *find_receiver(struct event_sender *sender, struct bytes name)
+/* Searches the whole list, beginning after the link. So names in order are found at once. */
+static struct receiver *find_receiver(struct event_sender *sender, struct list *after,
+                                      struct bytes name)
 {
-    LIST_FOR_EACH (item, &sender->receivers) {
-        struct receiver *receiver = container_of(item, struct receiver, link);
+    struct list *item = after;
 
-        if (bytes_equal_string(name, receiver->name)) {
-            return receiver;
+    do {
+        item = item->next;
+        if (item != &sender->receivers &&
+            bytes_equal_string(name, container_of(item, struct receiver, link)->name)) {
+            return container_of(item, struct receiver, link);
         }
-    }
+    } while (item != after);
     return NULL;
 }
 
@@ -229,7 +248,7 @@ static void match_receivers(struct event_sender *sender, struct catalog_txn *txn
     list_init(&kept);
     uv_mutex_lock(&sender->lock);
     WEBHOOK_FOR_EACH (webhook, txn) {
-        struct receiver *receiver = find_receiver(sender, webhook.name);
+        struct receiver *receiver = find_receiver(sender, &sender->receivers, webhook.name);
 
         receiver = receiver != NULL ? receiver : receiver_open(sender, webhook.name);
         list_remove(&receiver->link);
@@ -237,6 +256,7 @@ static void match_receivers(struct event_sender *sender, struct catalog_txn *txn
     }
     list_move(&sender->receivers, &gone);
     list_move(&kept, &sender->receivers);
+    sender->counted = &sender->receivers;
     uv_mutex_unlock(&sender->lock);
     receivers_close(&gone);
 }
@@ -247,7 +267,8 @@ void event_sender_counts(struct event_sender *sender, struct bytes webhook,
     struct receiver *receiver;
 
     uv_mutex_lock(&sender->lock);
-    receiver = find_receiver(sender, webhook);
+    receiver = find_receiver(sender, sender->counted, webhook);
+    sender->counted = receiver != NULL ? &receiver->link : sender->counted;
     for (size_t i = 0; i < POST_RESULT_N; i++) {
         out[i] = receiver != NULL ? receiver->counts[i] : 0;
     }
@@ -330,7 +351,8 @@ static void lead(struct event_sender *sender, struct catalog_txn *txn, uint64_t 
 {
     struct list *item = &sender->receivers;
     struct webhook_record webhook;
-    size_t n = 0;
+    const size_t first = sender->first_place;
+    size_t n = 0, place = 0, next = first, work = 0;
 
     WEBHOOK_FOR_EACH (webhook, txn) {
         struct receiver *receiver;
@@ -343,12 +365,17 @@ static void lead(struct event_sender *sender, struct catalog_txn *txn, uint64_t 
         if (lane_follow(&receiver->lane, &webhook, &stored)) {
             stop_posting(receiver);
         }
-        if (!webhook.is_paused) {
-            send_next(receiver, txn, &webhook, now_ms);
+        if (place++ == next && work < TURN_WORK) {
+            work += serve(receiver, txn, &webhook, now_ms);
+            next++;
         }
         if (lane_progress(&receiver->lane, &stored, &sender->unstored[n].state)) {
             sender->unstored[n++].name = webhook.name;
         }
+    }
+    sender->first_place = next < place ? next : 0;
+    if (first > 0 || next < place) {
+        periodic_soon(&sender->job, 1); /* Some were left out. */
     }
     store_progress(sender, n, now_ms);
 }
@@ -415,6 +442,7 @@ struct event_sender *event_sender_open(struct worker *worker)
     outbound_rules_webhooks(worker->self->config, worker->catalog, &rules);
     sender->outbound = outbound_open(&worker->loop, &rules);
     list_init(&sender->receivers);
+    sender->counted = &sender->receivers;
     CHECK(uv_mutex_init(&sender->lock) == 0);
     sender->changed.run = changed_cb;
     sender->settings = sender->work = (struct change_listener){
@@ -451,6 +479,7 @@ void event_sender_close(struct event_sender *sender, void (*closed_cb)(void *dat
         periodic_begin(&sender->job);
     }
     receivers_close(&sender->receivers);
+    sender->counted = &sender->receivers;
     sender->closed_cb = closed_cb;
     sender->closed_data = data;
     periodic_close(&sender->job, job_closed_cb, sender);

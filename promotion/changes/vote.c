@@ -12,6 +12,7 @@
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/lead_shares.h"
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/replay.h"
@@ -334,6 +335,28 @@ static bool resume(const struct command_context *context, const struct pending_c
     return true;
 }
 
+/* May a lead propose one more change? */
+static bool check_share(const struct command_context *context, const struct tally *tally)
+{
+    const struct team team =
+        team_of_lead(context->txn, context->actor, context->key, tally->change->owner);
+    struct waiting_change pending;
+    size_t n = 0;
+
+    PENDING_CHANGE_FOR_EACH (pending, context->txn, BYTES_NONE, context->now_ms) {
+        n += team_has_owner(&team, pending.change.owner);
+    }
+    if (n >= TEAM_PENDING_CHANGES_MAX) {
+        (void)outcome_fail(tally->outcome, ERROR_DENIED,
+                           "the team " BYTES_FMT " has %zu changes that wait for approval, and its "
+                           "leads can propose up to %u: have some approved or rejected first "
+                           "(caisson pipeline show %s --pending)",
+                           BYTES_ARG(team.pattern), n, TEAM_PENDING_CHANGES_MAX,
+                           tally->result.pipeline);
+    }
+    return n < TEAM_PENDING_CHANGES_MAX;
+}
+
 static void save(const struct command_context *context, const struct tally *tally)
 {
     struct policy_change change = *tally->change;
@@ -385,6 +408,13 @@ bool pending_change_check(const struct command_context *context, struct pending_
     owner = change->before != NULL ? catalog_owner(context->txn, change->kind, change->name)
                                    : waiting.owner;
     outcome->error = policy_change_check_owner(&waiting, owner, &outcome->why);
+    if (outcome->error == OK && waiting.is_delegated && change->before == NULL &&
+        change->after != NULL) {
+        /* Others may have used the team's share while this one waited. */
+        const struct team team = team_of_lead(context->txn, waiting.author, BYTES_NONE, owner);
+
+        return team_has_room(&team, change->kind, outcome);
+    }
     return outcome->error == OK;
 }
 
@@ -445,10 +475,10 @@ bool vote_passes(const struct command_context *context, const struct pending_cha
     outcome->error = count_all(&tally, &outcome->why);
     if (outcome->error == OK) {
         drop(context->txn, out->change.subject);
-        if (tally.result.wanted > 0) {
-            save(context, &tally);
-        } else {
+        if (tally.result.wanted == 0) {
             store_owner(context, pending);
+        } else if (is_resumed || !context->is_delegated || check_share(context, &tally)) {
+            save(context, &tally);
         }
         audit_all(context, &tally, tally.result.wanted > 0 ? kind : "policy.change-made");
     }

@@ -31,6 +31,11 @@ struct bytes catalog_owner(struct catalog_txn *txn, enum owned_kind kind, struct
                                                                                     : BYTES_NONE;
 }
 
+struct table_cursor owner_table_cursor(struct catalog_txn *txn, enum owned_kind kind)
+{
+    return table_cursor_under(txn, TABLE_SETTING_OWNERS, bytes_of(&kind, sizeof kind));
+}
+
 struct ownership ownership_unpack(struct bytes key, struct bytes value)
 {
     CHECK(key.size > KEY_PREFIX_SIZE);

@@ -9,6 +9,7 @@
  * them. */
 
 struct catalog_txn;
+struct table_cursor;
 
 /* The kinds of settings that can have an owner. The numbers are stored. */
 enum owned_kind : uint8_t {
@@ -35,6 +36,8 @@ struct ownership {
 
 /* Store the owner, or delete it if it is empty. The name has at most NAME_MAX_SIZE bytes. */
 void owner_table_put(struct catalog_txn *txn, const struct ownership *ownership);
+/* The records of one kind, by name. */
+struct table_cursor owner_table_cursor(struct catalog_txn *txn, enum owned_kind kind);
 /* Read a record of TABLE_SETTING_OWNERS. The result borrows from both. */
 struct ownership ownership_unpack(struct bytes key, struct bytes value);
 

@@ -7,6 +7,7 @@
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/lead_accounts.h"
+#include "store/catalog/config/lead_shares.h"
 #include "store/catalog/config/leads.h"
 #include "store/catalog/config/owners.h"
 #include "store/catalog/events/webhooks.h"
@@ -226,7 +227,9 @@ static bool judge_account(const struct judging *judging, const struct ownership 
 
     return (!is_new || lead_may_take_name(context, setting, outcome)) &&
            (setting->kind != OWNED_ROBOT || lead_may_control_robot(context, setting, outcome)) &&
-           lead_may_move_members(context, setting, judging->start, outcome);
+           lead_may_move_members(context, setting, judging->start, outcome) &&
+           (setting->kind != OWNED_GROUP ||
+            team_may_add_members(context, setting, judging->start, outcome));
 }
 
 static bool judge_tables(const struct judging *judging)

@@ -6,6 +6,7 @@
 #include "store/catalog/access/pattern_rights.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/lead_shares.h"
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/scans/database_guard.h"
@@ -192,6 +193,18 @@ static bool check_values(struct catalog_txn *txn, const struct setting_change *c
            lead_refuse(outcome, change->kind, change->name, "%s", why.text);
 }
 
+static bool check_share(const struct command_context *context, const struct setting_change *change,
+                        struct bytes owner, struct outcome *outcome)
+{
+    struct team team;
+
+    if (change->before != NULL) {
+        return true;
+    }
+    team = team_of_lead(context->txn, context->actor, context->key, owner);
+    return team_has_room(&team, change->kind, outcome);
+}
+
 bool setting_change_check(const struct command_context *context,
                           const struct setting_change *change, struct owner *out,
                           struct outcome *outcome)
@@ -213,7 +226,8 @@ bool setting_change_check(const struct command_context *context,
     if (!context->is_delegated) {
         owner = is_stated ? stated : owner;
     } else if (!check_lead(context, change, is_stated ? &stated : NULL, &owner, outcome) ||
-               !check_values(context->txn, change, owner, outcome)) {
+               !check_values(context->txn, change, owner, outcome) ||
+               !check_share(context, change, owner, outcome)) {
         return false;
     }
     snprintf(out->text, sizeof out->text, BYTES_FMT, BYTES_ARG(owner));

@@ -6,7 +6,8 @@
 #include "store/catalog/name.h"
 
 /* The rule for all kinds of settings with an owner: the actor of a delegated command must lead the
- * owner's team, and both the old and the new value must lie within the owner. */
+ * owner's team, and both the old and the new value must lie within the owner. A new setting must
+ * fit in the team's share (store/catalog/config/lead_shares.h). */
 
 struct outcome;
 

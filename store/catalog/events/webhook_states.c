@@ -17,10 +17,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-constexpr unsigned RECORD_MAX = (WEBHOOK_SKIPPED_MAX + 1) * (WEBHOOK_ERROR_MAX + 64u);
+constexpr unsigned TEXT_ROOM = WEBHOOK_ERROR_MAX + 64u; /* For a packed text with its numbers. */
+constexpr unsigned RECORD_MAX = (WEBHOOK_SKIPPED_MAX + 1) * TEXT_ROOM;
+constexpr size_t ENVELOPE_MAX = 1024; /* The bytes of a command around its body. */
 
-static_assert((size_t)WEBHOOKS_MAX * (RECORD_MAX + WEBHOOK_NAME_MAX + 8) < WEBHOOK_PROGRESS_SIZE,
-              "the progress of all webhooks fits in one command");
+static_assert(ENVELOPE_MAX + (size_t)WEBHOOKS_MAX * (WEBHOOK_NAME_MAX + 8 + 2 * TEXT_ROOM) <=
+                  WEBHOOK_PROGRESS_SIZE,
+              "the progress of all webhooks fits in one command, with one skipped event each");
 
 /* --- records ---------------------------------------------------------------------------------- */
 
@@ -134,10 +137,29 @@ bool webhook_state_exists(struct catalog_txn *txn, struct bytes name, struct out
 
 /* --- webhook.progress: [[name, state], ...] --------------------------------------------------- */
 
+/* An upper bound, in bytes. */
+static size_t progress_size(const struct webhook_progress *progress)
+{
+    return WEBHOOK_NAME_MAX + 8 + (progress->state.n_skipped + 1) * TEXT_ROOM;
+}
+
+static size_t count_fitting(const struct webhook_progress *progress, size_t n)
+{
+    size_t size = ENVELOPE_MAX;
+
+    for (size_t i = 0; i < n; i++) {
+        size += progress_size(&progress[i]);
+        if (size > WEBHOOK_PROGRESS_SIZE) {
+            return i;
+        }
+    }
+    return n;
+}
+
 void command_webhook_progress(struct buffer *out, const struct command_id *id,
                               const struct webhook_progress *progress, size_t n)
 {
-    PRE(n <= WEBHOOKS_MAX);
+    n = count_fitting(progress, n);
     command_begin(out, COMMAND_WEBHOOK_PROGRESS, id, BYTES_LITERAL("cluster"));
     pack_array(out, n);
     for (size_t i = 0; i < n; i++) {

@@ -48,9 +48,10 @@ struct webhook_progress {
     struct webhook_state state;
 };
 
-/* Store how far n <= WEBHOOKS_MAX webhooks have got. It never fails: the progress of a webhook that
- * is gone, has another generation, or has got further is ignored. It makes no event and no audit
- * record, and is no change of settings. */
+/* Store how far n webhooks have got. Only if they have skipped many events, the last ones do not
+ * fit in WEBHOOK_PROGRESS_SIZE, and are left for the next command. It never fails: the progress of
+ * a webhook that is gone, has another generation, or has got further is ignored. It makes no event
+ * and no audit record, and is no change of settings. */
 void command_webhook_progress(struct buffer *out, const struct command_id *id,
                               const struct webhook_progress *progress, size_t n);
 

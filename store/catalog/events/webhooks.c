@@ -14,6 +14,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/events/webhook_states.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
@@ -302,6 +303,11 @@ void command_webhook_put(struct buffer *out, const struct command_id *id, struct
     settings_pack(out, record);
 }
 
+static unsigned webhooks_max(struct catalog_txn *txn)
+{
+    return catalog_level(txn) >= LEVEL_12 ? WEBHOOKS_MAX : WEBHOOKS_11_MAX;
+}
+
 void apply_webhook_put(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
@@ -323,9 +329,9 @@ void apply_webhook_put(const struct command_context *context, struct unpacker *b
         record.is_recovered = old.is_recovered && record.is_paused;
         record.revision = old.revision < context->index ? context->index : old.revision + 1;
         webhook_store(context->txn, &record);
-    } else if (table_count(context->txn, TABLE_WEBHOOKS) >= WEBHOOKS_MAX) {
+    } else if (table_count(context->txn, TABLE_WEBHOOKS) >= webhooks_max(context->txn)) {
         (void)outcome_fail(outcome, ERROR_DENIED, "a cluster can have at most %u webhooks",
-                           WEBHOOKS_MAX);
+                           webhooks_max(context->txn));
     } else {
         webhook_store(context->txn, &record);
         webhook_state_begin(context, record.name);

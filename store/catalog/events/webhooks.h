@@ -14,7 +14,8 @@
 
 struct command_id;
 
-constexpr unsigned WEBHOOKS_MAX = 50;
+constexpr unsigned WEBHOOKS_MAX = 500;
+constexpr unsigned WEBHOOKS_11_MAX = 50;  /* Below LEVEL_12. */
 constexpr unsigned WEBHOOK_NAME_MAX = 63; /* Also of the names of files and of the header. */
 constexpr unsigned WEBHOOK_URL_MAX = 2000;
 constexpr unsigned WEBHOOK_REGISTRY_MAX = 255;

@@ -26,6 +26,7 @@
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 constexpr unsigned TEXTS_SIZE = KEEP_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) +
                                 8u; /* With length headers. */
@@ -350,13 +351,30 @@ bool retention_rule_is_old(struct catalog_txn *txn, const struct retention_rule 
     return rule->changed_ms != 0 && rule->changed_ms < catalog_level_since(txn, LEVEL_12);
 }
 
+/* Only the used parts of the arrays are copied, because they are mostly empty. */
+static struct retention_scope *scope_copy(const struct retention_scope *scope)
+{
+    struct retention_scope *copy = memory_alloc(sizeof *copy);
+
+    copy->n = scope->n;
+    copy->is_level_11 = scope->is_level_11;
+    copy->txn = scope->txn;
+    copy->repository = scope->repository;
+    copy->n_globs = scope->n_globs;
+    memcpy(copy->rules, scope->rules, scope->n * sizeof *scope->rules);
+    memcpy(copy->ranks, scope->ranks, scope->n * sizeof *scope->ranks);
+    memcpy(copy->sizes, scope->sizes, scope->n * sizeof *scope->sizes);
+    memcpy(copy->ends, scope->ends, scope->n * sizeof *scope->ends);
+    memcpy(copy->globs, scope->globs, scope->n_globs * sizeof *scope->globs);
+    return copy;
+}
+
 struct retention_scope *keep_scope_former(const struct retention_scope *scope)
 {
     for (size_t i = 0; !scope->is_level_11 && scope->n > 1 && i < scope->n; i++) {
         if (retention_rule_is_old(scope->txn, &scope->rules[i])) {
-            struct retention_scope *former = memory_alloc(sizeof *former);
+            struct retention_scope *former = scope_copy(scope);
 
-            *former = *scope;
             former->is_level_11 = true;
             return former;
         }
@@ -488,6 +506,8 @@ static enum error check_form(const struct retention_rule *rule, struct reason *w
 static enum error check_cluster(struct catalog_txn *txn, const struct retention_rule *rule,
                                 struct reason *why)
 {
+    const unsigned most = catalog_level(txn) >= LEVEL_12 ? RETENTION_RULES_MAX
+                                                         : RETENTION_RULES_11_MAX;
     struct bytes present;
 
     if (has_additions(rule) && replays_below(txn, LEVEL_7)) {
@@ -495,9 +515,8 @@ static enum error check_cluster(struct catalog_txn *txn, const struct retention_
                     "a rule can select kinds and count images only after all nodes are upgraded");
     }
     if (table_get(txn, TABLE_RETENTION_RULES, rule->name, &present) != OK &&
-        table_count(txn, TABLE_RETENTION_RULES) >= RETENTION_RULES_MAX) {
-        return fail(why, ERROR_DENIED, "the limit of %u retention rules is reached",
-                    RETENTION_RULES_MAX);
+        table_count(txn, TABLE_RETENTION_RULES) >= most) {
+        return fail(why, ERROR_DENIED, "the limit of %u retention rules is reached", most);
     }
     return OK;
 }

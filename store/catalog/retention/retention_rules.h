@@ -28,7 +28,8 @@ struct digest;
 struct outcome;
 struct unpacker;
 
-constexpr unsigned RETENTION_RULES_MAX = 100;
+constexpr unsigned RETENTION_RULES_MAX = 500;
+constexpr unsigned RETENTION_RULES_11_MAX = 100; /* Below LEVEL_12. */
 constexpr unsigned RETENTION_RULE_NAME_MAX = 63;
 constexpr unsigned KEEP_PATTERNS_MAX = 32;
 constexpr unsigned KEEP_COUNT_MAX = 1000; /* For newest and versions. */
@@ -65,7 +66,8 @@ bool retention_rule_next(struct table_cursor *cursor, struct retention_rule *out
  * to promotion-only repositories. */
 bool retention_rule_keeps_everywhere(const struct retention_rule *rule);
 
-/* The rules that apply to one repository. Borrowed from the transaction. */
+/* The rules that apply to one repository. Borrowed from the transaction. It is too large for a
+ * stack. */
 struct retention_scope {
     struct retention_rule rules[RETENTION_RULES_MAX];
     size_t n;

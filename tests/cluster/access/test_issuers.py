@@ -8,8 +8,10 @@ import time
 import pytest
 
 import issuer as issuers
+from accounts import may_push
 from caisson import MANIFEST, digest_of
 from command import admin_env
+from leads import Team, bindings
 from pipelines import new_pipeline
 from sign_on import CALLBACK, sign_in, started
 from tokens import Issuer, Key, encoded
@@ -72,6 +74,24 @@ def test_a_token_becomes_a_login_everywhere(trusting, issuer):
     ends = datetime.datetime.fromisoformat(exchange(trusting, 1, token, "?hours=6").json()["expires"])
     left = ends - datetime.datetime.now(datetime.timezone.utc)
     assert left <= datetime.timedelta(hours=1, minutes=1), "the rule has the last word"
+
+
+def test_a_job_leads_the_team_on_which_its_rule_has_admin(trusting, issuer):
+    team, ids = Team(trusting), {"repository_id": "789", "repository_owner_id": "123"}
+    rule = {"issuer": "github", "claims": ids, "bindings": bindings("admin", team.pattern)}
+    assert trusting.call(1, f"/api/v1/trust/{team.name}-gitops", "PUT", rule).status == 204
+    token = issuer.keys[0].token(issuer.claims(**ids))
+    exchanged = exchange(trusting, 1, token).json()
+    for name, job in (("ci", (exchanged["username"], exchanged["password"])), ("cd", ("anybody", token))):
+        robot = team.new_robot(job, name)
+        shown = trusting.call(1, f"/api/v1/robots/{robot[0]}", auth=job).json()
+        assert (shown["owner"], shown["keys"][0]["receiver"]) == (team.pattern, f"{team.name}-gitops")
+        team.push(name, robot)
+        for group, pattern in ((f"{team.name}-wide", "dev/**"), (f"{team.name}-leads", team.pattern)):
+            refused = trusting.call(1, f"/api/v1/groups/{group}", "PUT", {"bindings": bindings("pull", pattern)}, auth=job)
+            assert refused.status == 403, refused
+    assert trusting.call(1, f"/api/v1/trust/{team.name}-gitops", "DELETE").status < 300
+    assert not may_push(trusting, 1, robot, team.dev), "the key ends with its receiver"
 
 
 def test_one_thing_wrong_at_a_time(trusting, issuer, tmp_path):

@@ -7,7 +7,7 @@ import pytest
 import caisson
 import clocks
 import command
-from accounts import ask_by_token, begin_session, login_records, new_key, new_user, token_of
+from accounts import ask_by_token, begin_session, key_names, login_records, new_key, new_user, token_of
 from api import API, NODES, change
 from pipelines import new_name
 
@@ -58,6 +58,16 @@ def test_the_lists_show_which_accounts_and_keys_are_used(cluster):
     change(cluster, "DELETE", f"{API}/robots/{name}-ci")
     change(cluster, "PUT", f"{API}/robots/{name}-ci", {"person": name})
     assert listed(cluster, "robots", f"{name}-ci")["last_used"] is None
+
+
+def test_only_an_auditor_of_the_cluster_lists_the_keys_of_others(cluster):
+    auditor, reviewer, user = (new_user(cluster, new_name(), [action], pattern) for action, pattern in (
+        ("audit", "**"), ("audit", "dev/**"), ("pull", "**")))
+    keys = {login: new_key(cluster, login, "desk")["name"] for login in (auditor, reviewer, user)}
+    assert set(keys.values()) <= set(key_names(cluster, auditor))
+    for login in reviewer, user:
+        assert key_names(cluster, login) == [keys[login]]
+        assert keys[auditor] not in key_names(cluster, login, f"?user={auditor[0]}")
 
 
 def test_further_uses_are_not_written(cluster):

@@ -71,12 +71,19 @@ def copy(at, cluster, place, *options, **more):
     return document(at(cluster, "backup", "create", place, "-o", "json", *options, **more))
 
 
+def last_use(cluster, name):
+    return next(user["last_used"] for user in cluster.call(1, f"{API}/users").json()["users"] if user["name"] == name)
+
+
 # --- a new cluster ---
 
 def test_everything_comes_back_at_other_addresses(cluster, repository, at, restored, tmp_path):
     place, name = tmp_path / "place", f"user-{os.getpid()}-{next(numbers)}"
     user = {"password": PASSWORD, "bindings": [{"repositories": "backup/**", "actions": ["pull"]}]}
     assert cluster.call(1, f"{API}/users/{name}", "PUT", user).status == 201
+    assert cluster.call(1, f"{API}/groups/{name}", "PUT", {"owner": "backup/**"}).status < 300
+    assert cluster.call(1, "/v2/", auth=(name, PASSWORD)).status == 200
+    used = caisson.wait_until(lambda: last_use(cluster, name), 30, "the use is recorded")
     before = contents(cluster, repository)
     copy(at, cluster, place)
     assert cluster.call(2, f"/v2/{repository}/manifests/{before['1.0'][0]}", "DELETE").status == 202
@@ -87,6 +94,8 @@ def test_everything_comes_back_at_other_addresses(cluster, repository, at, resto
     new.serve()
     new.admin = cluster.admin
     assert contents(new, repository) == before
+    assert new.call(1, f"{API}/groups/{name}").json()["owner"] == "backup/**"
+    assert last_use(new, name) == used
     config, layer, _ = cluster.image(repository)
     for content in (config, layer):
         answer = new.call(1, f"/v2/{repository}/blobs/{caisson.digest_of(content)}")

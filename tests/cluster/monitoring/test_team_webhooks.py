@@ -1,11 +1,15 @@
-"""A webhook that has an owner tells nothing about other teams."""
+"""A webhook that has an owner tells nothing about other teams, and each of many teams can have one."""
+import json
+
 import pytest
 
 import caisson
+import command
 from api import API, change, get_json
 from leads import Team
 from pipelines import PROMOTIONS, put_pipeline
 from receiver import Receiver
+from versions import wait_announced
 
 FORMATS = ("cloudevents", "json", "slack", "teams", "docker-registry")
 
@@ -74,3 +78,27 @@ def test_it_stays_within_the_listed_networks(fresh_cluster):
                auth=team.ann)
         tested = change(team.cluster, "POST", f"{API}/webhooks/inside/test", auth=team.ann).json()
         assert not tested["delivered"] and "webhook_networks" in tested["error"] and not receiver.requests
+
+
+def test_hundreds_of_teams_have_a_webhook_and_a_retention_rule(fresh_cluster, tmp_path):
+    cluster, teams = fresh_cluster(nodes=1, extra="webhook_networks: [127.0.0.1/32]\n"), range(500)
+    wait_announced(cluster)
+    with Receiver() as receiver:
+        owned = [{"name": f"t{i:03}", "owner": f"*/t{i}/**", "repositories": [f"*/t{i}/**"]} for i in teams]
+        documents = [one | {"kind": "retention", "keep": {"newest": 1}} for one in owned] + [
+            one | {"kind": "webhook", "url": f"{receiver.url}/{i}", "events": ["image.*"]} for i, one in enumerate(owned)]
+        (tmp_path / "teams.yaml").write_text("\n---\n".join(map(json.dumps, documents)))
+        command.run(cluster, "apply", "-f", str(tmp_path / "teams.yaml"), node=1)
+        # So many events take more than one turn of the sender.
+        busy = teams[::25]
+        for i in (*busy, teams[-1]):
+            cluster.push_image(1, f"dev/t{i}/web", "old", "old")
+        cluster.push_image(1, f"dev/t{teams[-1]}/web", "new", "new")
+        receiver.wait(len(busy) + 2)
+        assert {(one.path, one.json["data"]["repository"]) for one in receiver.requests} == {
+            (f"/{i}", f"dev/t{i}/web") for i in (*busy, teams[-1])}
+        caisson.wait_until(lambda: get_json(cluster, 1, "webhooks/t499")["state"]["waiting"] == 0, 30,
+                           "the progress is stored")
+    assert b'deliveries_total{webhook="t499",result="delivered"} 2' in cluster.call(1, "/metrics").body
+    command.run(cluster, "retention", "run", "--yes", node=1)
+    assert cluster.call(1, "/v2/dev/t499/web/tags/list").json()["tags"] == ["new"]

@@ -6,7 +6,10 @@
 #include "store/catalog/access/providers.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/config/lead_shares.h"
+#include "store/catalog/events/webhooks.h"
 #include "store/catalog/replay.h"
+#include "store/catalog/retention/retention_rules.h"
 #include "tests/lib/audit_fixture.h"
 #include "tests/lib/team_fixture.h"
 
@@ -549,6 +552,109 @@ static void test_votes__lapse_with_the_lead_or_the_owner(void **state)
     }
 }
 
+/* --- shares and limits ------------------------------------------------------------------------ */
+
+/* Apply the line n times, with a number from 0 in place of each '#'. */
+static void repeat(void **state, const char *actor, unsigned n, const char *line)
+{
+    for (unsigned i = 0; i < n; i++) {
+        struct buffer text;
+
+        buffer_init(&text, 1024);
+        for (const char *c = line; *c != '\0'; c++) {
+            if (*c == '#') {
+                buffer_print(&text, "%u", i);
+            } else {
+                buffer_append_byte(&text, (uint8_t)*c);
+            }
+        }
+        buffer_append_byte(&text, 0);
+        expect(state, actor, (const char *)text.data, OK, "");
+        buffer_release(&text);
+    }
+}
+
+static void test_shares__bind_the_leads_of_one_team(void **state)
+{
+    repeat(state, "ann", TEAM_WEBHOOKS_MAX, "webhook w# dev/web/# @dev/web/#");
+    IS_DENIED("ben", "webhook more " WEB, "the team " WEB " has 10 webhooks");
+    IS_DENIED("ben", "webhook more dev/web/x @dev/web/x", "delete one, or ask an administrator");
+    DOES("pat", "webhook pay-more " PAY);
+    DOES("ben", "delete webhook w0;webhook more " WEB);
+    DOES("root", "webhook gift " WEB " @" WEB);
+    DOES("ben", "webhook gift dev/web/a");
+    DOES("ben", "delete webhook gift");
+
+    repeat(state, "ann", TEAM_RETENTION_RULES_MAX - 1, "retention r# dev/web/#");
+    IS_DENIED("ann", "retention a dev/web/a;retention b dev/web/b", "20 retention rules");
+    DOES("ann", "retention a dev/web/a");
+}
+
+static void test_shares__follow_the_narrowest_grant(void **state)
+{
+    team_prepare(*state, "user joe admin:dev/**+admin:dev/web/**+admin:dev/toy/**");
+    repeat(state, "joe", TEAM_WEBHOOKS_MAX, "webhook w# dev/web/a @dev/web/**");
+    DOES("joe", "webhook toy dev/toy/a @dev/toy/**");
+    IS_DENIED("joe", "webhook more dev/web/a @dev/web/a", "the team dev/web/** has 10");
+    IS_DENIED("joe", "webhook more dev/new/a @dev/new/**", "the team dev/** has 11");
+    IS_DENIED("ann", "webhook more " WEB, "the team " WEB " has 10");
+    team_prepare(*state, "user boss admin:**");
+    team_prepare(*state, "key boss admin:" WEB "+admin:" PAY);
+    IS_DENIED("boss@key", "webhook more dev/web/x @dev/web/x", "the team " WEB " has 10");
+    DOES("boss@key", "webhook more " PAY);
+}
+
+static void test_shares__hold_for_changes_that_wait(void **state)
+{
+    repeat(state, "ann", TEAM_PENDING_CHANGES_MAX, "exception e# prod/web/a");
+    IS_DENIED("ben", "exception more prod/web/a", "caisson pipeline show web --pending");
+    PROPOSES("ann", "exception e0 prod/web/b");
+    PROPOSES("pat", "exception pay prod/pay/a");
+    VOTES("sam", true, OK);
+    PROPOSES("ben", "exception more prod/web/a");
+    for (unsigned i = 1; i < TEAM_EXCEPTIONS_MAX; i++) {
+        VOTES("sam", true, OK);
+    }
+    VOTES("sam", true, ERROR_DENIED);
+    IS_DENIED("ben", "exception other prod/web/a", "delete expired ones");
+    DOES("ben", "delete exception e0");
+    VOTES("sam", true, OK);
+}
+
+static void test_shares__leave_room_in_the_groups_of_others(void **state)
+{
+    repeat(state, "ann", TEAM_GROUPS_OF_MAX, "group g# - pat");
+    IS_DENIED("ann", "group more - pat", "put pat in up to 16 groups of the team " WEB);
+    DOES("pat", "group pay-devs - pat");
+    DOES("root", "group more - pat @" WEB);
+    DOES("ann", "group more - dave+pat");
+
+    repeat(state, "ann", TEAM_GROUPS_NESTED_MAX, "group inner#;group outer# - group:inner#");
+    IS_DENIED("ann", "group last - group:g0", "add users directly");
+    DOES("ann", "group outer0 - dave+group:inner0");
+    DOES("pat", "group pay-all - group:pay-devs");
+}
+
+static void test_limits__rise_with_the_newest_level(void **)
+{
+    struct catalog_fixture fixture;
+    void *shop = &fixture, **state = &shop;
+
+    shop_open_at(&fixture, LEVEL_11);
+    shop_user(&fixture, "root", "**", ACTION_ADMIN);
+    repeat(state, "root", WEBHOOKS_11_MAX, "webhook n# dev/#");
+    repeat(state, "root", RETENTION_RULES_11_MAX, "retention n# dev/#");
+    IS_DENIED("root", "webhook more dev/a", "at most 50 webhooks");
+    IS_DENIED("root", "retention more dev/a", "limit of 100 retention rules");
+    shop_announce(&fixture, 1, LEVEL_12);
+    shop_announce(&fixture, 2, LEVEL_12);
+    repeat(state, "root", WEBHOOKS_MAX, "webhook n# dev/#");
+    repeat(state, "root", RETENTION_RULES_MAX, "retention n# dev/#");
+    IS_DENIED("root", "webhook more dev/a", "at most 500 webhooks");
+    IS_DENIED("root", "retention more dev/a", "limit of 500 retention rules");
+    fixture_end(&fixture);
+}
+
 #define TEAM_TEST(test) cmocka_unit_test_setup_teardown(test, teams_setup, shop_teardown)
 
 int main(void)
@@ -577,6 +683,11 @@ int main(void)
         TEAM_TEST(test_votes__cannot_widen_a_pipeline),
         TEAM_TEST(test_votes__of_others_are_not_replaced),
         TEAM_TEST(test_votes__lapse_with_the_lead_or_the_owner),
+        TEAM_TEST(test_shares__bind_the_leads_of_one_team),
+        TEAM_TEST(test_shares__follow_the_narrowest_grant),
+        TEAM_TEST(test_shares__hold_for_changes_that_wait),
+        TEAM_TEST(test_shares__leave_room_in_the_groups_of_others),
+        TEAM_TEST(test_limits__rise_with_the_newest_level),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

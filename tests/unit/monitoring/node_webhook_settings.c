@@ -168,7 +168,7 @@ static void test_put__refuses_what_could_not_be_sent(void **)
 
 static void test_put__has_a_limit(void **)
 {
-    for (unsigned i = 1; i < WEBHOOKS_MAX; i++) {
+    for (unsigned i = 1; i < WEBHOOKS_11_MAX; i++) {
         char name[16];
 
         snprintf(name, sizeof name, "n%u", i);
@@ -179,6 +179,29 @@ static void test_put__has_a_limit(void **)
     assert_int_equal(put(&(struct webhook_record){.name = text_of("more"), .url = SECRET_URL}),
                      ERROR_DENIED);
     assert_int_equal(put(RECORD(.url_secret = HOOK)), OK);
+}
+
+static void test_progress__of_all_webhooks_is_cut_to_one_command(void **)
+{
+    static struct webhook_progress all[WEBHOOKS_MAX];
+    static char text[WEBHOOK_ERROR_MAX];
+    struct webhook_state state = {.error = bytes_of(text, sizeof text)};
+    struct command_id id = fixture_id(&fixture);
+    struct buffer command;
+
+    memset(text, 'x', sizeof text);
+    while (state.n_skipped < WEBHOOK_SKIPPED_MAX) {
+        state.skipped[state.n_skipped++] =
+            (struct webhook_skip){UINT64_MAX, UINT64_MAX, state.error};
+    }
+    for (size_t i = 0; i < WEBHOOKS_MAX; i++) {
+        all[i] = (struct webhook_progress){bytes_of(text, WEBHOOK_NAME_MAX), state};
+    }
+    buffer_init(&command, WEBHOOK_PROGRESS_SIZE);
+    command_webhook_progress(&command, &id, all, WEBHOOKS_MAX);
+    assert_int_equal(buffer_status(&command), OK);
+    assert_true(command.size > WEBHOOKS_11_MAX * WEBHOOK_SKIPPED_MAX * sizeof text);
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
 }
 
 static void test_trail__has_each_change_and_no_secret(void **)
@@ -341,6 +364,7 @@ int main(void)
         cmocka_unit_test(test_url__only_scheme_and_host_are_shown),
         T(test_put__refuses_what_could_not_be_sent),
         T(test_put__has_a_limit),
+        T(test_progress__of_all_webhooks_is_cut_to_one_command),
         T(test_put__json_waits_until_all_members_know_it),
         T(test_trail__has_each_change_and_no_secret),
         T(test_progress__only_goes_forward_and_leaves_no_trace),
