@@ -88,7 +88,8 @@ def test_a_job_leads_the_team_on_which_its_rule_has_admin(trusting, issuer):
         assert (shown["owner"], shown["keys"][0]["receiver"]) == (team.pattern, f"{team.name}-gitops")
         team.push(name, robot)
         for group, pattern in ((f"{team.name}-wide", "dev/**"), (f"{team.name}-leads", team.pattern)):
-            refused = trusting.call(1, f"/api/v1/groups/{group}", "PUT", {"bindings": bindings("pull", pattern)}, auth=job)
+            refused = trusting.call(1, f"/api/v1/groups/{group}", "PUT", {"bindings": bindings("pull", pattern)},
+                                    auth=job)
             assert refused.status == 403, refused
     assert trusting.call(1, f"/api/v1/trust/{team.name}-gitops", "DELETE").status < 300
     assert not may_push(trusting, 1, robot, team.dev), "the key ends with its receiver"

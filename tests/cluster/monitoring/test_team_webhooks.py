@@ -86,7 +86,8 @@ def test_hundreds_of_teams_have_a_webhook_and_a_retention_rule(fresh_cluster, tm
     with Receiver() as receiver:
         owned = [{"name": f"t{i:03}", "owner": f"*/t{i}/**", "repositories": [f"*/t{i}/**"]} for i in teams]
         documents = [one | {"kind": "retention", "keep": {"newest": 1}} for one in owned] + [
-            one | {"kind": "webhook", "url": f"{receiver.url}/{i}", "events": ["image.*"]} for i, one in enumerate(owned)]
+            one | {"kind": "webhook", "url": f"{receiver.url}/{i}", "events": ["image.*"]}
+            for i, one in enumerate(owned)]
         (tmp_path / "teams.yaml").write_text("\n---\n".join(map(json.dumps, documents)))
         command.run(cluster, "apply", "-f", str(tmp_path / "teams.yaml"), node=1)
         # So many events take more than one turn of the sender.
