@@ -76,6 +76,9 @@ static void grants_cell(struct cli_table *table, const json_t *account)
     buffer_init(&text, CELL_MAX);
     append_grants(&text, json_object_get(account, "grants"), "");
     append_grants(&text, json_object_get(account, "deny"), "not ");
+    if (json_is_true(json_object_get(account, "pull_only"))) {
+        buffer_print(&text, "; its key is pull only");
+    }
     cli_table_cell(table, "%s", text.size > 0 ? buffer_string(&text) : "-");
     buffer_release(&text);
 }

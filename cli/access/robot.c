@@ -8,8 +8,10 @@
 #include "cli/options.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "store/catalog/access/robots.h"
 
 #include <stdio.h>
+#include <string.h>
 
 /* `caisson robot ...`: accounts of programs, and their keys. */
 
@@ -62,7 +64,9 @@ static int prepare_robot(struct setting_call *call)
 
 static void key_cell(struct cli_table *table, const json_t *key)
 {
-    cli_table_cell(table, "%s...", cli_text_or(key, "name", "?"));
+    const char *name = cli_text_or(key, "name", "?");
+
+    cli_table_cell(table, "%s%s", name, strcmp(name, ROBOT_KEY_NONE) != 0 ? "..." : "");
 }
 
 static void print_robot(const json_t *robot)
@@ -163,12 +167,14 @@ static const char rotate_usage[] =
     "                      immediately; default: 24h\n"
     "  --for DURATION      how long the new key is valid; default: as long as the old\n"
     "                      key; for a team's lead at most 90d\n"
+    "  --person USER       also change the responsible user\n"
     "\n"
     "Prints a new key for the robot. The old key keeps working for a while, so that\n"
     "you have time to replace it.\n"
     "\n"
-    "A lead who receives a key cannot approve what is pushed or requested with it.\n"
-    "If that lead leaves the team, the key can only pull, and must be replaced.\n"
+    "Neither the responsible user nor a lead who receives the key can approve what is\n"
+    "pushed or requested with it. To rule out only yourself, add --person with your\n"
+    "name. If that lead leaves the team, the key stops writing, and must be replaced.\n"
     "\n"
     "Example:\n"
     "  caisson robot rotate ci --overlap 2h\n";
@@ -176,6 +182,7 @@ static const char rotate_usage[] =
 static const struct cli_option rotate_options[] = {
     CLI_DURATION_OPTION("--overlap", given.overlap),
     CLI_DURATION_OPTION("--for", given.life),
+    CLI_OPTION("--person", given.person),
     {},
 };
 
@@ -188,6 +195,7 @@ static int run_rotate(const struct cli_args *args)
 
     cli_add_text(change.call.body, "overlap", given.overlap);
     cli_add_text(change.call.body, "expires", given.life);
+    cli_add_text(change.call.body, "person", given.person);
     return cli_change(args, &change);
 }
 
@@ -210,7 +218,7 @@ static void print_robots(const json_t *reply)
         {
             cli_table_cell(&table, "%s", cli_text_or(robot, "name", "?"));
             cli_cell_person(&table, robot);
-            cli_table_cell(&table, "%s...", cli_text_or(key, "name", "?"));
+            key_cell(&table, key);
             cli_cell_time(&table, json_object_get(key, "made"));
             cli_cell_time(&table, json_object_get(key, "expires"));
             cli_cell_valid(&table, key);

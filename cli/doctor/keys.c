@@ -2,6 +2,7 @@
 
 #include "cli/answers.h"
 #include "cli/doctor/findings.h"
+#include "store/catalog/access/robots.h"
 
 #include <string.h>
 
@@ -28,7 +29,7 @@ static void ending_add(struct ending *ending, const json_t *named, const json_t 
 
 void robot_keys_find(const json_t *answer, struct findings *out)
 {
-    struct ending ending = {0, "", ""}, expired = {0, "", ""};
+    struct ending ending = {0, "", ""}, expired = {0, "", ""}, demoted = {0, "", ""};
     json_t *robot;
     size_t i;
 
@@ -37,8 +38,13 @@ void robot_keys_find(const json_t *answer, struct findings *out)
         const json_t *keys = json_object_get(robot, "keys");
         const json_t *newest = json_array_get(keys, json_array_size(keys) - 1);
 
+        if (strcmp(cli_text(newest, "name"), ROBOT_KEY_NONE) == 0) {
+            continue;
+        }
         if (json_is_false(json_object_get(newest, "valid"))) {
             ending_add(&expired, robot, newest);
+        } else if (json_is_true(json_object_get(newest, "pull_only"))) {
+            ending_add(&demoted, robot, newest);
         } else if (ends_soon(newest)) {
             ending_add(&ending, robot, newest);
         }
@@ -51,6 +57,16 @@ void robot_keys_find(const json_t *answer, struct findings *out)
                      "Create a new key with caisson robot rotate %s, or delete the robot if it is "
                      "no longer used. caisson robot list shows all keys.",
                      expired.name);
+    }
+    if (demoted.n > 0) {
+        findings_add(out, FINDING_SOON, "keys",
+                     "%zu robot%s can no longer write, such as %s: the account that received the "
+                     "key no longer leads the team",
+                     demoted.n, demoted.n == 1 ? "" : "s", demoted.name);
+        findings_fix(out,
+                     "caisson robot list marks such keys as pull only. A lead replaces one with "
+                     "caisson robot rotate %s.",
+                     demoted.name);
     }
     if (ending.n > 0) {
         findings_add(out, FINDING_SOON, "keys",

@@ -400,6 +400,16 @@ static enum error refuse(const struct identity *identity, const char *what, stru
                 what);
 }
 
+/* Admin on the cluster is nothing to ask for in order to get one thing done. */
+static enum error refuse_on_cluster(const struct identity *identity, unsigned action,
+                                    const char *what, struct reason *why)
+{
+    return action == ACTION_ADMIN && identity->kind != IDENTITY_ANONYMOUS
+               ? fail(why, ERROR_DENIED, "%s may not %s: ask an administrator to do this",
+                      identity->name, what)
+               : refuse(identity, what, why);
+}
+
 static const char *verb_of(unsigned action)
 {
     return action == ACTION_PULL      ? "pull from"
@@ -436,7 +446,8 @@ static const char *note_of(struct worker *worker, const struct identity *identit
         return "";
     }
     /* Another token would not help either, so the client must not be told to get one. */
-    if ((action & ACTION_PULL) == 0 && has_demoted_key(worker, identity)) {
+    if ((action & (ACTION_PULL | ACTION_AUDIT | ACTION_LEASE)) == 0 &&
+        has_demoted_key(worker, identity)) {
         return ", but " KEY_DEMOTED_TEXT;
     }
     return scope_covers(identity->scope, action, repository)
@@ -503,8 +514,9 @@ static enum error check_on_cluster(struct worker *worker, const struct identity 
         return fail(why, ERROR_DENIED, "%s may %s%s", identity->name, what,
                     note_of(worker, identity, step, action, BYTES_NONE));
     }
-    return has_demoted_key(worker, identity) ? fail(why, ERROR_DENIED, KEY_DEMOTED_TEXT)
-                                             : refuse(identity, what, why);
+    return action == ACTION_ADMIN && has_demoted_key(worker, identity)
+               ? fail(why, ERROR_DENIED, KEY_DEMOTED_TEXT)
+               : refuse_on_cluster(identity, action, what, why);
 }
 
 /* Admits those who have the action on the cluster, or on all of some pattern. */
@@ -529,6 +541,8 @@ static enum error check_on_pattern(struct worker *worker, const struct identity 
                     : fail(why, ERROR_DENIED,
                            "a node runs an older version, in which only administrators of the "
                            "cluster change settings: ask one to upgrade that node");
+    } else if (action == ACTION_ADMIN && why != NULL && catalog_level(txn) >= LEVEL_12) {
+        (void)owner_explain_obstacle(&view, BYTES_NONE, why);
     }
     if (txn == &own) {
         catalog_read_end(txn);

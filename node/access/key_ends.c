@@ -28,7 +28,7 @@ bool robot_key_ends_soon(const struct robot_key *keys, size_t n, uint64_t now_ms
     PRE(n > 0);
     newest = &keys[n - 1];
     if (newest->ends_ms <= now_ms) {
-        return true;
+        return !bytes_equal_string(newest->name, ROBOT_KEY_NONE);
     }
     return ends_within(newest->ends_ms, now_ms, ROBOT_SOON_MS) &&
            (n == 1 ||

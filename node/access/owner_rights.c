@@ -2,7 +2,11 @@
 
 #include "node/access/access.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/key_holders.h"
+#include "store/catalog/access/keys.h"
+#include "store/catalog/access/pattern_rights.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/config/team_reading.h"
 #include "store/catalog/glob_pairs.h"
 
 #include <stdlib.h>
@@ -66,6 +70,124 @@ bool owner_rights_exist(const struct access_view *view, unsigned action)
     return exist;
 }
 
+bool caller_reads_self(const struct access_view *view)
+{
+    struct rights anywhere = {.allowed = 0};
+    struct bytes limits;
+    struct grant grant;
+
+    if (view->identity->scope != NULL || !access_key_limits(view, &limits)) {
+        return view->identity->scope == NULL;
+    }
+    GRANT_FOR_EACH (grant, limits) {
+        anywhere.allowed |= grant.bits & ACTIONS_ALL;
+    }
+    return (rights_settle(&anywhere) & ACTION_AUDIT) != 0;
+}
+
+/* --- leads who are disqualified --------------------------------------------------------------- */
+
+/* Appends "pull,push:shop/dev/x". */
+static void write_grant(struct buffer *out, const struct grant *grant)
+{
+    const char *joint = "";
+
+#define X(name, action)                                                                            \
+    if ((grant->bits & (action)) != 0) {                                                           \
+        buffer_print(out, "%s" name, joint);                                                       \
+        joint = ",";                                                                               \
+    }
+    ACTION_NAMES(X)
+#undef X
+    buffer_print(out, ":" BYTES_FMT, BYTES_ARG(grant->glob));
+}
+
+struct obstacle {
+    struct bytes owner; /* Empty until an admin grant was found, if any will do. */
+    bool is_granted;
+    struct buffer text;
+};
+
+static void find_admin_grant(void *data, struct bytes, struct bytes grants)
+{
+    struct obstacle *obstacle = data;
+    struct grant grant;
+
+    GRANT_FOR_EACH (grant, grants) {
+        if ((grant.bits & (ACTION_ADMIN | GRANT_DENIES)) == ACTION_ADMIN && !obstacle->is_granted) {
+            obstacle->owner = obstacle->owner.size > 0 ? obstacle->owner : grant.glob;
+            obstacle->is_granted = repository_glob_covers(grant.glob, obstacle->owner);
+        }
+    }
+}
+
+static void describe_deny_rule(void *data, struct bytes through, struct bytes grants)
+{
+    struct obstacle *obstacle = data;
+    struct buffer *text = &obstacle->text;
+    struct grant grant;
+
+    GRANT_FOR_EACH (grant, bytes_equal_string(through, SUBJECT_ANONYMOUS) ? NO_GRANTS : grants) {
+        if ((grant.bits & GRANT_DENIES) != 0 && text->size == 0 &&
+            repository_globs_overlap(grant.glob, obstacle->owner)) {
+            buffer_print(text, "the deny rule ");
+            write_grant(text, &grant);
+            buffer_print(
+                text,
+                " of %s" BYTES_FMT
+                " overlaps it: ask an administrator to remove that rule, or to make the change",
+                through.size > 0 ? "group " : "this account", BYTES_ARG(through));
+        }
+    }
+}
+
+static void describe_limits(const struct access_view *view, struct obstacle *obstacle)
+{
+    const char *joint = "this key is limited to ";
+    struct bytes limits;
+    struct grant grant;
+
+    if (!access_key_limits(view, &limits) ||
+        (pattern_rights_of_grants(limits, obstacle->owner) & ACTION_ADMIN) != 0) {
+        return;
+    }
+    if (key_is_demoted(view->txn, bytes_of(view->identity->key, KEY_HASH_SIZE))) {
+        buffer_print(&obstacle->text, KEY_DEMOTED_TEXT);
+        return;
+    }
+    GRANT_FOR_EACH (grant, limits) {
+        buffer_append_string(&obstacle->text, joint);
+        write_grant(&obstacle->text, &grant);
+        joint = " and ";
+    }
+    buffer_print(&obstacle->text, ": log in with your password, or with another key");
+}
+
+bool owner_explain_obstacle(const struct access_view *view, struct bytes owner, struct reason *why)
+{
+    struct bytes subject = bytes_of(view->identity->name, view->identity->size);
+    struct obstacle obstacle = {owner};
+    bool is_found;
+
+    subject_walk(view->txn, subject, find_admin_grant, &obstacle);
+    if (!obstacle.is_granted) {
+        return false;
+    }
+    buffer_init(&obstacle.text, 4 * KEY_LIMITS_SIZE + sizeof why->text);
+    if ((pattern_rights_of_subject(view->txn, subject, obstacle.owner) & ACTION_ADMIN) == 0) {
+        subject_walk(view->txn, subject, describe_deny_rule, &obstacle);
+    } else {
+        describe_limits(view, &obstacle);
+    }
+    is_found = obstacle.text.size > 0;
+    if (is_found) {
+        reason_set(why, "%s may not change the settings of " BYTES_FMT ", because %s",
+                   view->identity->name, BYTES_ARG(obstacle.owner), buffer_string(&obstacle.text));
+    }
+    buffer_release(&obstacle.text);
+    return is_found;
+}
+
 /* --- many settings ---------------------------------------------------------------------------- */
 
 void owner_reader_open(struct owner_reader *reader, const struct access_view *view)
@@ -75,6 +197,9 @@ void owner_reader_open(struct owner_reader *reader, const struct access_view *vi
     *reader = (struct owner_reader){.reads_all = owner_may_read(view, BYTES_NONE), .view = *view};
     if (!reader->reads_all) {
         find_patterns(view, ACTION_AUDIT, &reader->patterns);
+        reader->reads_self = caller_reads_self(view);
+    }
+    if (reader->reads_self) {
         subject_groups(view->txn, bytes_of(identity->name, identity->size), &reader->groups);
     }
 }
@@ -113,6 +238,18 @@ bool owner_reader_sees_owner(const struct owner_reader *reader, struct bytes own
     return reader->reads_all;
 }
 
+static bool audits(const void *reader, struct bytes pattern)
+{
+    return owner_reader_sees_owner(reader, pattern);
+}
+
+bool owner_reader_reviews(const struct owner_reader *reader, enum owned_kind kind,
+                          struct bytes name)
+{
+    return reader->reads_all ||
+           (reader->patterns.n > 0 && team_reads(reader->view.txn, kind, name, audits, reader));
+}
+
 bool owner_reader_sees(const struct owner_reader *reader, enum owned_kind kind, struct bytes name)
 {
     for (size_t i = 0; i < reader->groups.n && kind == OWNED_GROUP; i++) {
@@ -120,6 +257,7 @@ bool owner_reader_sees(const struct owner_reader *reader, enum owned_kind kind, 
             return true;
         }
     }
-    return reader->reads_all ||
-           owner_reader_sees_owner(reader, catalog_owner(reader->view.txn, kind, name));
+    return (kind == OWNED_ROBOT && reader->reads_self &&
+            bytes_equal_string(name, reader->view.identity->name)) ||
+           owner_reader_reviews(reader, kind, name);
 }

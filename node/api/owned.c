@@ -50,11 +50,11 @@ static json_t *list_all(struct catalog_txn *txn, const struct setting_handler *h
     return list;
 }
 
-static void add_if_seen(json_t *list, struct catalog_txn *txn,
-                        const struct setting_handler *handler, const struct owner_reader *reader,
-                        struct bytes name)
+static void add_if_reviewed(json_t *list, struct catalog_txn *txn,
+                            const struct setting_handler *handler,
+                            const struct owner_reader *reader, struct bytes name)
 {
-    if (owner_reader_sees(reader, handler->owned, name)) {
+    if (owner_reader_reviews(reader, handler->owned, name)) {
         json_array_append_new(list, owned_find(txn, handler, name));
     }
 }
@@ -76,11 +76,11 @@ json_t *owned_list(struct catalog_txn *txn, const struct setting_handler *handle
     list = json_array();
     if (handler->owned == OWNED_PIPELINE) {
         POLICY_FOR_EACH (policy, txn) {
-            add_if_seen(list, txn, handler, reader, policy.name);
+            add_if_reviewed(list, txn, handler, reader, policy.name);
         }
     } else if (handler->owned != OWNED_NONE) {
         TABLE_FOR_EACH (row, txn, by_name[handler->owned]) {
-            add_if_seen(list, txn, handler, reader, row.key);
+            add_if_reviewed(list, txn, handler, reader, row.key);
         }
     }
     return list;
@@ -165,6 +165,14 @@ static bool may_change(const struct api_call *call, struct bytes owner)
     return owner_may_change(&view, owner);
 }
 
+static bool explain_obstacle(struct api_call *call, struct bytes owner)
+{
+    struct access_view view;
+
+    exchange_view_access(call->exchange, call->txn, &view);
+    return owner.size > 0 && owner_explain_obstacle(&view, owner, call->why);
+}
+
 static enum error refuse_unknown(struct api_call *call, const struct form_kind *kind,
                                  struct bytes name)
 {
@@ -186,6 +194,9 @@ static enum error refuse_name(struct api_call *call, const struct form_kind *kin
 static enum error refuse_change(struct api_call *call, const struct form_kind *kind,
                                 struct bytes name, struct bytes owner)
 {
+    if (explain_obstacle(call, owner)) {
+        return ERROR_DENIED;
+    }
     if (owner.size == 0) {
         return fail(call->why, ERROR_DENIED,
                     "the %s " BYTES_FMT " has no owner, so only an administrator of the cluster "
@@ -196,6 +207,19 @@ static enum error refuse_change(struct api_call *call, const struct form_kind *k
                 "changing the %s " BYTES_FMT " needs admin on all of its owner " BYTES_FMT
                 ": ask a lead of that team, or an administrator",
                 form_kind_one(kind), BYTES_ARG(name), BYTES_ARG(owner));
+}
+
+enum error owned_check_online(struct api_call *call)
+{
+    return exchange_check_online(call->exchange, call->why);
+}
+
+bool owned_reads_own_account(const struct api_call *call)
+{
+    struct access_view view;
+
+    exchange_view_access(call->exchange, call->txn, &view);
+    return bytes_equal(call->name, call->actor) && caller_reads_self(&view);
 }
 
 enum error owned_check_read(struct api_call *call, const struct setting_handler *handler,
@@ -243,6 +267,9 @@ static enum error check_new(struct api_call *call, const struct setting_handler 
     }
     if (stated.data == NULL || may_change(call, stated)) {
         return OK;
+    }
+    if (explain_obstacle(call, stated)) {
+        return ERROR_DENIED;
     }
     return fail(call->why, ERROR_DENIED,
                 "the owner of your new %s must be a pattern on all of which you have admin: see "

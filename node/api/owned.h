@@ -24,8 +24,8 @@ json_t *owned_show(struct catalog_txn *txn, enum owned_kind kind, struct bytes n
  * setting. The kind must be one that can have owners. */
 json_t *owned_find(struct catalog_txn *txn, const struct setting_handler *handler,
                    struct bytes name);
-/* A new list with the settings that the reader sees, and their owners. It works for any kind, and
- * builds nothing for the settings of others. */
+/* A new list with the settings that the reader reviews, and their owners. It works for any kind,
+ * and builds nothing for the settings of others. */
 json_t *owned_list(struct catalog_txn *txn, const struct setting_handler *handler,
                    const struct owner_reader *reader);
 /* owner_reader_open() for the caller of a step. */
@@ -44,6 +44,12 @@ enum error owned_read_owner(struct catalog_txn *txn, const json_t *body, struct 
 /* Does the body state another owner than the setting has? The handler must then write a command,
  * even if nothing else changes. */
 bool owned_changes_owner(const struct api_call *call, enum owned_kind kind);
+
+/* The check step of a route that any account may call, but that shows settings according to the
+ * caller's permissions. ERROR_UNAVAILABLE: the caller's directory cannot confirm those. */
+enum error owned_check_online(struct api_call *call);
+/* Is call->name the caller's own account, and may this login read it? */
+bool owned_reads_own_account(const struct api_call *call);
 
 /* These admit a request to one setting before its handler reads anything. To a caller who may not
  * read all settings, one that is hidden gives the same ERROR_NOT_FOUND as one that is missing.

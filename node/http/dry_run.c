@@ -2,11 +2,13 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
 #include "node/http/response.h"
 #include "promotion/changes/policy_warnings.h"
+#include "promotion/views/key_warnings.h"
 #include "promotion/views/shortfalls.h"
 #include "store/catalog/access/deny_rules.h"
 #include "store/catalog/access/rights.h"
@@ -142,7 +144,9 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
     if (exchange_may_in(exchange, &txn, ACTION_ADMIN, BYTES_NONE)) {
         shortfalls_warn(&txn, difference, warnings);
         deny_rules_warn(&txn, difference, warnings);
+        key_warnings_of_demotion(&txn, difference, agreed_time_ms(exchange->worker), warnings);
     }
+    key_warnings_of_approvers(difference, warnings);
     catalog_read_end(&txn);
     answer = json_pack("{s:o, s:O*, s:o*, s:o*, s:o*}", "changes", changes, "warnings",
                        json_array_size(warnings) > 0 ? warnings : NULL, "destroys",

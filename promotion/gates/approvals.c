@@ -74,33 +74,47 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
 struct role {
     bool is_requester; /* Or started the job that made the request. */
     bool is_builder;   /* Pushed an image or a part of its index, or started the job that did. */
+    /* For advice: the robot through which the actor has such a part, if it used a key that has
+     * holders (store/catalog/access/key_holders.h). It is borrowed. */
+    struct bytes robot;
+    bool holds_key; /* The actor is one of them, and not only the robot's person. */
 };
 
-/* Is the actor behind what the account did with this packed origin? A person counts if they were
- * known then or are known now, so that neither a late link nor a new owner makes them a stranger.
- */
-static bool is_behind(struct catalog_txn *txn, struct bytes actor, struct bytes account,
-                      struct bytes packed)
+static bool is_holder(struct catalog_txn *txn, struct bytes actor,
+                      const struct image_origin *origin)
 {
-    struct image_origin origin;
-    enum error error = origin_read(packed, &origin);
     struct bytes holder;
 
-    CHECK(error == OK);
-    const struct bytes people[] = {account, origin.owner, origin.parts[FROM_PERSON],
-                                   origin_linked_starter(txn, &origin)};
-
-    for (size_t i = 0; i < sizeof people / sizeof *people; i++) {
-        if (people[i].size > 0 && people_same(txn, actor, people[i])) {
-            return true;
-        }
-    }
-    NAME_FOR_EACH (holder, origin.holders) {
+    NAME_FOR_EACH (holder, origin->holders) {
         if (people_same(txn, actor, holder)) {
             return true;
         }
     }
     return false;
+}
+
+/* Is the actor behind what the account did with this packed origin? A person counts if they were
+ * known then or are known now, so that neither a late link nor a new owner makes them a stranger.
+ * If a robot's key connects them, that is noted in the role. */
+static bool is_behind(struct catalog_txn *txn, struct bytes actor, struct bytes account,
+                      struct bytes packed, struct role *role)
+{
+    struct image_origin origin;
+    enum error error = origin_read(packed, &origin);
+
+    CHECK(error == OK);
+    const struct bytes people[] = {account, origin.owner, origin.parts[FROM_PERSON],
+                                   origin_linked_starter(txn, &origin)};
+    bool holds_key = is_holder(txn, actor, &origin), is_found = holds_key;
+
+    for (size_t i = 0; i < sizeof people / sizeof *people && !is_found; i++) {
+        is_found = people[i].size > 0 && people_same(txn, actor, people[i]);
+    }
+    if (is_found && origin.holders.size > 0 && catalog_is_robot(txn, account)) {
+        role->robot = account;
+        role->holds_key = holds_key;
+    }
+    return is_found;
 }
 
 /* The most repositories that are searched for earlier pushes of one promoted image. Anybody can add
@@ -110,6 +124,7 @@ constexpr unsigned EARLIER_PUSHES_MAX = 1000;
 struct builder_search {
     struct catalog_txn *txn;
     struct bytes pipeline, actor;
+    struct role *role;
     unsigned looks_left;
     bool is_found;
 };
@@ -123,6 +138,8 @@ static bool has_pushed_earlier(struct builder_search *search, const struct image
     struct bytes repository;
 
     CONTENT_USER_FOR_EACH (repository, search->txn, manifest->digest) {
+        struct role role = *search->role;
+
         if (search->looks_left == 0) {
             return false;
         }
@@ -130,8 +147,9 @@ static bool has_pushed_earlier(struct builder_search *search, const struct image
         if (catalog_manifest(search->txn, repository, manifest->digest, &other) == OK &&
             other.since_ms < own->since_ms &&
             !(bytes_equal(other.pusher, own->pusher) && bytes_equal(other.origin, own->origin)) &&
-            is_behind(search->txn, search->actor, other.pusher, other.origin) &&
+            is_behind(search->txn, search->actor, other.pusher, other.origin, &role) &&
             repository_is_in_pipeline(search->txn, repository, search->pipeline)) {
+            *search->role = role;
             return true;
         }
     }
@@ -144,18 +162,19 @@ static void visit_built(void *data, const struct image_manifest *manifest)
     const struct manifest_record *record = manifest->record;
 
     search->is_found =
-        search->is_found || is_behind(search->txn, search->actor, record->pusher, record->origin) ||
+        search->is_found ||
+        is_behind(search->txn, search->actor, record->pusher, record->origin, search->role) ||
         (catalog_level(search->txn) >= LEVEL_12 && has_pushed_earlier(search, manifest));
 }
 
 static struct role role_of(struct catalog_txn *txn, const struct promotion *promotion,
                            struct bytes actor)
 {
-    struct role role = {
-        .is_requester = is_behind(txn, actor, promotion->requester, promotion->origin)};
-    struct builder_search search = {txn, promotion->pipeline, actor};
+    struct role role = {};
+    struct builder_search search = {txn, promotion->pipeline, actor, &role};
     size_t i;
 
+    role.is_requester = is_behind(txn, actor, promotion->requester, promotion->origin, &role);
     for (i = 0; i < promotion->n_items && !search.is_found; i++) {
         search.looks_left = EARLIER_PUSHES_MAX;
         if (!image_search(txn, promotion->items[i].source, &promotion->items[i].root, visit_built,
@@ -424,8 +443,8 @@ static void sum_up(const struct gate_input *input, json_t *view)
     json_object_set_new(view, "want", json_integer(want));
 }
 
-static bool lacks_people(const struct gate *gate, const struct stage *stage,
-                         struct account_search *accounts, struct reason *why)
+static bool lacks_approvers(const struct gate *gate, const struct stage *stage,
+                            struct account_search *accounts, struct reason *why)
 {
     const struct approvals_settings *settings = gate->settings;
     struct panel panel;
@@ -443,6 +462,21 @@ static bool lacks_people(const struct gate *gate, const struct stage *stage,
     reason_set(why, "%s rules require more distinct approvers than exist",
                panel.rivals != 0 ? "the stage's" : "its");
     return true;
+}
+
+static bool lacks_people(const struct gate *gate, const struct stage *stage,
+                         struct account_search *accounts, struct reason *why)
+{
+    const struct approvals_settings *settings = gate->settings;
+    bool lacks;
+
+    accounts->ruled_out = settings->builder_may_approve ? NULL : accounts->builders;
+    if (accounts->ruled_out == NULL && !settings->requester_may_approve) {
+        accounts->ruled_out = accounts->requesters;
+    }
+    lacks = lacks_approvers(gate, stage, accounts, why);
+    accounts->ruled_out = NULL;
+    return lacks;
 }
 
 static const char *const members[] = {
@@ -641,6 +675,34 @@ void approvals_explain_exclusion(struct catalog_txn *txn, const struct stage *st
     (void)explain_in(txn, stage->gates, stage->n_gates, actor, why);
 }
 
+void approvals_explain_key(struct catalog_txn *txn, const struct stage *stage,
+                           const struct promotion *promotion, struct bytes actor,
+                           struct reason *why)
+{
+    struct role role = role_of(txn, promotion, actor);
+    bool is_listed = false, would_be_listed = false;
+
+    (void)count_stage_lists(txn, stage, actor, role, &is_listed);
+    (void)count_stage_lists(txn, stage, actor, (struct role){}, &would_be_listed);
+    if (role.robot.size == 0 || is_listed || !would_be_listed || catalog_is_robot(txn, actor) ||
+        !gates_may_approve(txn, promotion, actor, UINT64_MAX)) {
+        return;
+    }
+    reason_set(
+        why,
+        BYTES_FMT
+        " %s the robot " BYTES_FMT " %s, and so cannot approve it: another user must approve "
+        "it. If the key's receiver and the robot's person are the only approvers, a lead runs "
+        "`caisson robot rotate " BYTES_FMT
+        " --person NAME` with their own name, and the robot %s again",
+        BYTES_ARG(catalog_person(txn, actor)),
+        role.holds_key ? "received the key with which" : "is the person of", BYTES_ARG(role.robot),
+        role.holds_key    ? (role.is_builder ? "pushed the image" : "requested this promotion")
+        : role.is_builder ? "that pushed the image"
+                          : "that requested this promotion",
+        BYTES_ARG(role.robot), role.is_builder ? "builds it" : "requests it");
+}
+
 /* --- who can still approve -------------------------------------------------------------------- */
 
 /* The most accounts that are examined for one gate. Each of them may take a seat. */
@@ -655,6 +717,9 @@ struct approver_search {
     struct bytes requester;   /* The first person who is ruled out only as a requester... */
     rule_set requester_rules; /* ...and the rules that they could approve for otherwise. */
     rule_set builder_rules;   /* The same for the users who count as builders. */
+    /* The same for those who had a robot's key, and for the people of such robots. */
+    rule_set holder_rules, person_rules;
+    struct bytes robot;
     size_t n_looks;
     struct approvers *out;
 };
@@ -698,6 +763,12 @@ static bool examine_account(struct approver_search *search, struct bytes account
     }
     unless_requester = listing & rules_open_to(panel, (struct role){.is_builder = role.is_builder});
     search->builder_rules |= listing & ~unless_requester;
+    if (role.holds_key && rules != listing) {
+        search->holder_rules |= listing & ~rules;
+        search->robot = role.robot;
+    } else if (role.robot.size > 0) {
+        search->person_rules |= listing & ~rules;
+    }
     if (unless_requester != rules &&
         (search->requester.size == 0 || bytes_equal(search->requester, person))) {
         search->requester = person;
@@ -786,6 +857,10 @@ static bool find_approvers(const struct gate_input *input, bool shows_members,
     }
     out->short_rule = best->rules[__builtin_ctzll(lacking)];
     out->excludes_builder |= (search.builder_rules & lacking) != 0;
+    if ((search.holder_rules & lacking) != 0) {
+        out->key_robot = search.robot;
+        out->excludes_key_person = (search.person_rules & lacking) != 0;
+    }
     if (search.requester_rules != 0) {
         seats_add(&best->seats, search.requester, search.requester_rules);
         if (panel_missing(best, NULL) == 0) {

@@ -46,6 +46,12 @@ bool approvals_rule_out(struct catalog_txn *txn, const struct gate *gate,
 void approvals_explain_exclusion(struct catalog_txn *txn, const struct stage *stage,
                                  struct bytes actor, struct reason *why);
 
+/* Replaces the refusal in `why` if a key that a team's lead received rules the actor out, so that
+ * it names that cause. Never call it from apply either. */
+void approvals_explain_key(struct catalog_txn *txn, const struct stage *stage,
+                           const struct promotion *promotion, struct bytes actor,
+                           struct reason *why);
+
 /* Who can still approve a promotion. It serves advice, and is never stored. */
 struct approvers {
     /* The users whose approval would be accepted and is still missing. "group:NAME" stands for
@@ -61,6 +67,10 @@ struct approvers {
      * empty. Borrowed from the transaction or the pipeline. */
     struct bytes needed_requester;
     bool excludes_builder; /* With short_rule: an approver is ruled out as the image's builder. */
+    /* With short_rule: the robot whose key an approver had, who is ruled out for that, or empty. It
+     * is borrowed from the transaction or the promotion. */
+    struct bytes key_robot;
+    bool excludes_key_person; /* With key_robot: another approver is ruled out as its person. */
 };
 
 /* input->gate: an approvals gate that has not passed, or an any-gate with such parts.

@@ -203,7 +203,18 @@ struct people_search {
     const struct repository_pattern *repositories;
     struct bytes *people;
     size_t n, most;
+    const struct names *ruled_out;
 };
+
+static bool is_ruled_out(const struct people_search *search, struct bytes account)
+{
+    for (size_t i = 0; search->ruled_out != NULL && i < search->ruled_out->n; i++) {
+        if (people_same(search->txn, account, names_at(search->ruled_out, i))) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool add_person(void *data, struct bytes account)
 {
@@ -212,6 +223,7 @@ static bool add_person(void *data, struct bytes account)
 
     if (account_name_is_valid(account) && catalog_user(search->txn, account, &user) == OK &&
         !user.is_blocked && !catalog_is_robot(search->txn, user.name) &&
+        !is_ruled_out(search, user.name) &&
         (search->repositories == NULL ||
          may_approve(search->txn, user.name, search->repositories))) {
         search->n = people_add(search->txn, user.name, search->people, search->n);
@@ -239,7 +251,8 @@ size_t account_search_find(struct account_search *accounts, const struct people_
                            const struct repository_pattern *repositories, struct bytes *people,
                            size_t most)
 {
-    struct people_search search = {accounts->txn, repositories, people, .most = most};
+    struct people_search search = {accounts->txn, repositories, people, .most = most,
+                                   .ruled_out = accounts->ruled_out};
     const json_t *entries = rule->users;
     bool is_complete = true;
 

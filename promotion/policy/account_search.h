@@ -11,6 +11,7 @@
  * a list of accounts is not complete, callers must not say that people are lacking. */
 
 struct catalog_txn;
+struct names;
 struct people_rule;
 struct repository_pattern;
 
@@ -21,6 +22,9 @@ struct account_search {
     /* Identity providers supply only the people who have logged in, so all lists are complete. */
     bool expects_nobody;
     bool is_cut; /* That was not enough, so its answers mean nothing. */
+    /* To ask about a promotion that these people build, or request. Both may be NULL. */
+    const struct names *builders, *requesters;
+    const struct names *ruled_out; /* A gate sets it to those of them whom it must not find. */
     /* Private. */
     size_t n_looks;
     json_t *approvers; /* The names of all users who may approve somewhere; NULL: not read yet. */

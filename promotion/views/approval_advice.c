@@ -110,6 +110,28 @@ static struct bytes find_successor(struct catalog_txn *txn, const struct people_
     return BYTES_NONE;
 }
 
+static void write_key_fix(const struct approvers *approvers, struct buffer *out)
+{
+    struct bytes robot = approvers->key_robot;
+
+    buffer_print(out,
+                 "An approver received the key that the robot " BYTES_FMT
+                 " used, and so cannot approve",
+                 BYTES_ARG(robot));
+    if (approvers->excludes_key_person) {
+        buffer_print(out,
+                     ". Nor can the robot's person. A lead runs `caisson robot rotate " BYTES_FMT
+                     " --person NAME` with their own name",
+                     BYTES_ARG(robot));
+    } else {
+        buffer_print(out,
+                     ". An administrator of the cluster runs `caisson robot rotate " BYTES_FMT "`",
+                     BYTES_ARG(robot));
+    }
+    buffer_print(out, ". Then cancel this promotion, and %s with the new key",
+                 approvers->excludes_builder ? "build the image again" : "request it again");
+}
+
 static void write_shortage(const struct gate_input *input, const struct approvers *approvers,
                            struct buffer *out)
 {
@@ -118,6 +140,10 @@ static void write_shortage(const struct gate_input *input, const struct approver
 
     buffer_print(out, "%s can approve this promotion. ", has_some ? "too few people" : "nobody");
     write_other_parts(input->gate, out);
+    if (approvers->key_robot.size > 0) {
+        write_key_fix(approvers, out);
+        return;
+    }
     if (approvers->excludes_builder) {
         buffer_append_string(out,
                              "A user cannot approve an image that they or their robot pushed. ");

@@ -13,6 +13,7 @@
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
 #include "promotion/record/promotion.h"
+#include "promotion/views/key_warnings.h"
 #include "promotion/views/people_findings.h"
 
 #include <stdlib.h>
@@ -209,7 +210,11 @@ void shortfalls_note(struct catalog_txn *after, json_t *difference)
 
     for (size_t i = 0; i < json_array_size(changes); i++) {
         if (may_cause_shortfall(json_array_get(changes, i))) {
+            struct account_search accounts = {.txn = after, .looks_max = DRY_RUN_LOOKS_MAX};
+
             json_object_set_new(difference, "shortfalls", find_within(after, DRY_RUN_LOOKS_MAX));
+            key_warnings_note(&accounts, difference);
+            account_search_release(&accounts);
             return;
         }
     }

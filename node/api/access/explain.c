@@ -17,6 +17,7 @@
 #include "node/http/hidden_names.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
+#include "store/catalog/access/key_holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
@@ -96,10 +97,19 @@ static enum error explain_view(struct api_call *call)
     }
     snprintf(verb, sizeof verb, "%.*s", BYTES_ARG(action));
     decision.repository = exchange_repository(call->exchange, decision.repository);
+    if (!bytes_equal(user, call->actor) &&
+        !exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE) &&
+        !exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, decision.repository)) {
+        return fail(call->why, ERROR_DENIED,
+                    "only administrators and auditors of a repository may check the permissions of "
+                    "other users there");
+    }
     find_image(call->txn, tag, &decision, missing);
     if (bytes_equal(user, call->actor) && exchange_login_key(call->exchange).size > 0 &&
         exchange_job(call->exchange) == NULL) {
         identity.key = exchange_login_key(call->exchange).data;
+    } else {
+        identity.key = robot_demoted_key(call->txn, user, decision.now_ms).data;
     }
     access_view_open(&view, call->worker, &identity, call->txn);
     decision.view = &view;
@@ -116,7 +126,7 @@ static enum error explain_view(struct api_call *call)
 static void get_explain(struct exchange *exchange)
 {
     static const struct api_operation now = {.view = explain_view};
-    struct bytes request, user;
+    struct bytes request;
     struct log_origin origin;
 
     if (exchange_query(exchange, "request", 0, &request)) {
@@ -126,15 +136,6 @@ static void get_explain(struct exchange *exchange)
             exchange_fail(exchange, ERROR_INVALID,
                           &(struct reason){"request must be the X-Request-Id of a response"});
         }
-        return;
-    }
-    if (exchange_query(exchange, "user", 0, &user) &&
-        !bytes_equal(user, exchange_actor(exchange)) &&
-        !exchange_may(exchange, ACTION_AUDIT, BYTES_NONE)) {
-        exchange_fail(
-            exchange, ERROR_DENIED,
-            &(struct reason){
-                "only administrators and auditors may check the permissions of other users"});
         return;
     }
     api_continue(exchange, &now, NULL, NULL);

@@ -349,10 +349,10 @@ const struct setting_handler group_handler = {
     .owned = OWNED_GROUP,    .find = group_json};
 
 const struct route routes_groups[] = {
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_REVIEW, .view = groups_view,
-              .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups/{group}", ACCESS_REVIEW,
-              .owned = &group_handler, .view = group_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_LOGIN, .check = owned_check_online,
+              .view = groups_view, .is_long = true),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups/{group}", ACCESS_LOGIN,
+              .check = owned_check_online, .owned = &group_handler, .view = group_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/groups/{group}", ACCESS_OWNER, .body = API_BODY_JSON,
               .setting = &group_handler, .change = group_put, .retries = true,
               .waits_for_all = true, .view = group_view),

@@ -20,6 +20,7 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/key_holders.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/trust.h"
@@ -83,6 +84,7 @@ static unsigned passing_actions(struct api_call *call, struct bytes subject,
     if (identity_from_actor(&identity, subject) != OK || identity.kind == IDENTITY_NODE) {
         return 0;
     }
+    identity.key = robot_demoted_key(call->txn, subject, decision.now_ms).data;
     access_view_open(&view, call->worker, &identity, call->txn);
     for (size_t i = 0; i < sizeof each_action / sizeof each_action[0]; i++) {
         decision.action = each_action[i];
@@ -133,6 +135,9 @@ static json_t *show_subject(struct api_call *call, struct bytes subject)
                            kind_of(call->txn, subject), "actions",
                            action_names(actions_of(call, subject)));
         json_object_update(object, search.object);
+        if (robot_demoted_key(call->txn, subject, agreed_time_ms(call->worker)).size > 0) {
+            json_object_set_new(object, "pull_only", json_true());
+        }
     }
     json_decref(search.object);
     return object;

@@ -26,6 +26,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 constexpr uint64_t OVERLAP_DEFAULT_MS = 24 * 3600 * 1000;
@@ -183,11 +184,15 @@ static enum error robot_create(struct api_call *call, struct new_key *key)
     error = error != OK ? error
                         : account_name_check_in(call->txn, TABLE_USERS, robot.name, call->why);
     if (error == OK) {
+        /* Nobody receives the key of a robot in a file. */
+        bool has_key = call->exchange != NULL || catalog_level(call->txn) < LEVEL_12;
+
         robot.bindings = buffer_view(&bindings);
         new_key_make(key);
-        command_robot_put(call->command, call->id, call->actor, &robot,
-                          bytes_of(key->hash, sizeof key->hash),
-                          bytes_of(key->text, ROBOT_KEY_NAME), life_ms);
+        command_robot_put(
+            call->command, call->id, call->actor, &robot, bytes_of(key->hash, sizeof key->hash),
+            has_key ? bytes_of(key->text, ROBOT_KEY_NAME) : BYTES_LITERAL(ROBOT_KEY_NONE),
+            has_key ? life_ms : 0);
     }
     buffer_release(&bindings);
     return error;
@@ -226,12 +231,30 @@ static enum error robot_patch(struct api_call *call)
     return account_put(call, true);
 }
 
+static enum error read_new_person(struct api_call *call, const char *place, struct bytes *person)
+{
+    enum error error;
+
+    if (json_object_get(call->body, "person") == NULL) {
+        return OK;
+    }
+    if (catalog_level(call->txn) < LEVEL_12) {
+        return fail(
+            call->why, ERROR_INVALID,
+            "a node runs an older version that cannot change the person with a key: first run "
+            "`caisson robot update --person`");
+    }
+    error = document_text(call->body, place, "person", person, call->why);
+    return error != OK ? error : account_name_check(*person, call->why);
+}
+
 static enum error robot_rotate(struct api_call *call)
 {
-    static const char *const allowed[] = {"overlap", "expires", NULL};
+    static const char *const allowed[] = {"overlap", "expires", "person", NULL};
     static const char place[] = "the key";
     uint64_t overlap_ms = OVERLAP_DEFAULT_MS, life_ms = 0;
     struct new_key *key = call->state;
+    struct bytes person = BYTES_NONE;
     enum error error = api_check_members(call, place, allowed);
 
     error = error != OK ? error : take_span(call->body, place, "overlap", &overlap_ms, call->why);
@@ -239,11 +262,12 @@ static enum error robot_rotate(struct api_call *call)
         error = document_duration(call->body, place, "expires", &life_ms, call->why);
         error = error == ERROR_NOT_FOUND ? OK : error;
     }
+    error = error != OK ? error : read_new_person(call, place, &person);
     if (error == OK) {
         new_key_make(key);
-        command_robot_rotate(call->command, call->id, call->actor, call->name,
-                             bytes_of(key->hash, sizeof key->hash),
-                             bytes_of(key->text, ROBOT_KEY_NAME), life_ms, overlap_ms);
+        command_robot_hand_over(call->command, call->id, call->actor, call->name,
+                                bytes_of(key->hash, sizeof key->hash),
+                                bytes_of(key->text, ROBOT_KEY_NAME), life_ms, overlap_ms, person);
     }
     return error;
 }
@@ -261,8 +285,8 @@ const struct setting_handler robot_handler = {
 const struct route routes_robots[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots", ACCESS_REVIEW, .view = robots_view,
               .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots/{robot}", ACCESS_REVIEW,
-              .owned = &robot_handler, .view = robot_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots/{robot}", ACCESS_LOGIN,
+              .check = owned_check_online, .owned = &robot_handler, .view = robot_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/robots/{robot}", ACCESS_OWNER, .check = subject_check_name,
               .body = API_BODY_JSON, .state_size = sizeof(struct new_key),
               .setting = &robot_handler, .change = robot_put, .waits_for_all = true,

@@ -252,7 +252,7 @@ static const struct setting_handler *readable_kind(const struct api_call *call,
 {
     const struct setting_handler *handler = subject->is_group ? &group_handler : &robot_handler;
 
-    return subject->is_known &&
+    return owned_exists(call->txn, handler->owned, subject->name) &&
                    owned_is_readable(call->exchange, call->txn, handler->owned, subject->name)
                ? handler
                : NULL;
@@ -262,15 +262,15 @@ static enum error subject_get(struct api_call *call)
 {
     struct subject subject;
 
-    if (bytes_equal(call->name, call->actor)) {
+    if (owned_reads_own_account(call)) {
         return own_view(call);
     }
     subject_read(call->txn, call->name, &subject);
     if (!exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE) &&
         readable_kind(call, &subject) == NULL) {
         return fail(call->why, ERROR_DENIED,
-                    "you may list the permissions only of your team's groups and robots: others "
-                    "need audit:**");
+                    "you may list the permissions only of yourself, your groups, and your team's "
+                    "groups and robots: others need audit:**");
     }
     return subject_view(call);
 }
@@ -467,8 +467,8 @@ const struct route routes_subjects[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/own", ACCESS_LOGIN, .view = own_view),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/shortfalls", ACCESS_AUDIT,
               .view = shortfalls_view, .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/subjects/{subject}", ACCESS_REVIEW,
-              .view = subject_get),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/subjects/{subject}", ACCESS_LOGIN,
+              .check = owned_check_online, .view = subject_get),
     API_ROUTE(HTTP_POST_, "/api/v1/access/subjects/{subject}", ACCESS_OWNER, .body = API_BODY_JSON,
               .patterns = "subjects", .change = subject_post, .retries = true,
               .waits_for_all = true, .view = subject_view),

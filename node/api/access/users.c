@@ -77,6 +77,12 @@ static enum error user_view(struct api_call *call)
 {
     struct user_record user;
 
+    if (!owned_reads_own_account(call) &&
+        !exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE)) {
+        return fail(call->why, ERROR_DENIED,
+                    BYTES_FMT " may not read this account: that needs audit:**",
+                    BYTES_ARG(call->actor));
+    }
     if (catalog_user(call->txn, call->name, &user) != OK) {
         return fail(call->why, ERROR_NOT_FOUND, "there is no such user");
     }
@@ -442,7 +448,8 @@ const struct setting_handler user_handler = {&form_kinds[KIND_USER], users_expor
 const struct route routes_users[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users", ACCESS_AUDIT, .view = users_view,
               .is_long = true),
-    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users/{user}", ACCESS_AUDIT, .view = user_view),
+    API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users/{user}", ACCESS_LOGIN,
+              .check = owned_check_online, .view = user_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .state_size = sizeof(struct hashing), .setting = &user_handler, .change = user_put,
               .retries = true, .waits_for_all = true),

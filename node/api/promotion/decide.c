@@ -29,7 +29,8 @@
 
 /* Decisions about an open promotion: approve, reject, override, cancel. */
 
-/* The stored refusal of an approval cannot change, so the hint about groups is added here. */
+/* The stored refusal of an approval cannot change, so hints about groups and keys are added here.
+ */
 static void explain_refusal(const struct promotion_call *call, struct bytes id, struct reason *why)
 {
     struct pipeline *pipeline = NULL;
@@ -44,6 +45,7 @@ static void explain_refusal(const struct promotion_call *call, struct bytes id, 
         }
         if (stage != NULL) {
             approvals_explain_exclusion(&txn, stage, exchange_actor(call->exchange), why);
+            approvals_explain_key(&txn, stage, &promotion, exchange_actor(call->exchange), why);
         }
         pipeline_release(pipeline);
         promotion_destroy(&promotion);

@@ -140,6 +140,7 @@ static void find_in_stage(struct bytes actor, struct catalog_txn *txn, const str
                        OK;
     if (!out->may_approve) {
         approvals_explain_exclusion(txn, stage, actor, &out->why_not);
+        approvals_explain_key(txn, stage, promotion, actor, &out->why_not);
     }
     out->may_reject = out->may_approve ||
                       gates_check_approver(txn, stage, promotion, actor, false, &ignored) == OK;

@@ -43,23 +43,42 @@ bool key_is_demoted(struct catalog_txn *txn, struct bytes hash)
            (pattern_rights_of_subject(txn, key.receiver, team) & ACTION_ADMIN) == 0;
 }
 
+struct bytes robot_demoted_key(struct catalog_txn *txn, struct bytes robot, uint64_t now_ms)
+{
+    struct robot_key keys[ROBOT_KEYS_MAX];
+    size_t n = catalog_robot_keys(txn, robot, keys);
+    struct bytes hash = BYTES_NONE;
+
+    for (size_t i = 0; i < n; i++) {
+        if (keys[i].ends_ms > now_ms && !key_is_demoted(txn, keys[i].hash)) {
+            return BYTES_NONE;
+        }
+        hash = keys[i].ends_ms > now_ms ? keys[i].hash : hash;
+    }
+    return hash;
+}
+
 struct bytes demoted_key_limits(void)
 {
-    static const uint8_t packed[] = {0x91, 0x92, 0xa2, '*', '*', ACTION_PULL}; /* [["**", pull]] */
+    constexpr unsigned actions = ACTION_PULL | ACTION_AUDIT | ACTION_LEASE;
+    /* [["**", actions]] */
+    static const uint8_t packed[] = {0x91, 0x92, 0xa2,         '*',
+                                     '*',  0xcd, actions >> 8, actions & 0xff};
 
     return bytes_of(packed, sizeof packed);
 }
 
-static bool is_caused_by_read(enum command_kind kind)
+/* Reads cause the first three. With the action lease alone, the others end no lease early. */
+static bool is_left_to_demoted_key(enum command_kind kind)
 {
     return kind == COMMAND_TOKEN_KEY_PUT || kind == COMMAND_VIRTUAL_OWNER ||
-           kind == COMMAND_TRANSFER_NOTE;
+           kind == COMMAND_TRANSFER_NOTE || kind == COMMAND_LEASE_PUT || kind == COMMAND_LEASE_SYNC;
 }
 
 bool demoted_key_check(const struct command_context *context, enum command_kind kind,
                        struct outcome *outcome)
 {
-    if (!is_caused_by_read(kind) && key_is_demoted(context->txn, context->key)) {
+    if (!is_left_to_demoted_key(kind) && key_is_demoted(context->txn, context->key)) {
         (void)outcome_fail(outcome, ERROR_DENIED, KEY_DEMOTED_TEXT);
         return false;
     }
@@ -117,7 +136,7 @@ bool key_holders_receive(const struct command_context *context, struct robot_key
 {
     struct robot_key presented;
 
-    if (!context->is_delegated) {
+    if (!context->is_delegated || bytes_equal_string(key->name, ROBOT_KEY_NONE)) {
         buffer_init(memory, 1);
         return true;
     }

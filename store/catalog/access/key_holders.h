@@ -11,7 +11,7 @@
  * and requesters of what is done with the key. Otherwise a lead could release alone.
  *
  * Its receiver is the lead who got it. While the receiver does not lead the robot's team, the key
- * is demoted: it pulls, so that deployments continue, and does nothing else.
+ * is demoted: it only pulls, audits and leases, so that deployments and reviews continue.
  *
  * A key that is made with such a key inherits both. */
 
@@ -20,19 +20,22 @@ struct outcome;
 struct robot_key;
 
 #define KEY_DEMOTED_TEXT                                                                           \
-    "this key can only pull, because the account that received it no longer leads the robot's "    \
-    "team: a lead must replace it with \"caisson robot rotate\""
+    "this key can no longer write, because the account that received it no longer leads the "      \
+    "robot's team: a lead must replace it with \"caisson robot rotate\""
 
 /* Is this the hash of a robot's key that is demoted? */
 bool key_is_demoted(struct catalog_txn *txn, struct bytes hash);
+/* If all valid keys of the robot are demoted, the hash of one, which is borrowed from the
+ * transaction. Otherwise empty, also for an account that is no robot. now_ms is a time of day. */
+struct bytes robot_demoted_key(struct catalog_txn *txn, struct bytes robot, uint64_t now_ms);
 /* The packed grants that a demoted key is limited to. They are static. */
 struct bytes demoted_key_limits(void);
 
 /* In apply: the holders of the key that the command was sent with, for NAME_FOR_EACH. Empty if it
  * has none. Borrowed from the transaction. */
 struct bytes key_holders_of_command(const struct command_context *context);
-/* In apply: fails the outcome if the command was sent with a demoted key, unless a read causes
- * commands of this kind. */
+/* In apply: fails the outcome if the command was sent with a demoted key, unless its limits
+ * leave it commands of this kind. */
 bool demoted_key_check(const struct command_context *context, enum command_kind kind,
                        struct outcome *outcome);
 

@@ -17,6 +17,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
+#include "store/catalog/config/bundle.h"
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/replay.h"
@@ -27,6 +28,7 @@
 
 constexpr size_t HASHES_SIZE = (size_t)ROBOT_KEYS_MAX * ROBOT_KEY_HASH_SIZE;
 constexpr unsigned KEY_FIELDS = 4;
+constexpr unsigned ROTATE_FIELDS = 5;
 
 static_assert(1 + KEY_HOLDERS_MAX * (2 + ACTOR_MAX) <= KEY_HOLDERS_SIZE_MAX, "all holders fit");
 
@@ -266,19 +268,30 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
     buffer_release(&holders);
 }
 
-/* --- robot.rotate: [robot, key hash, key name, life_ms, overlap_ms] --------------------------- */
+/* --- robot.rotate: [robot, key hash, key name, life_ms, overlap_ms(, person)] ----------------- */
 
-void command_robot_rotate(struct buffer *out, const struct command_id *id, struct bytes actor,
-                          struct bytes robot, struct bytes key_hash, struct bytes key_name,
-                          uint64_t life_ms, uint64_t overlap_ms)
+void command_robot_hand_over(struct buffer *out, const struct command_id *id, struct bytes actor,
+                             struct bytes robot, struct bytes key_hash, struct bytes key_name,
+                             uint64_t life_ms, uint64_t overlap_ms, struct bytes person)
 {
     command_begin(out, COMMAND_ROBOT_ROTATE, id, actor);
-    pack_array(out, 5);
+    pack_array(out, ROTATE_FIELDS + (person.size > 0));
     pack_string(out, robot);
     pack_bin(out, key_hash);
     pack_string(out, key_name);
     pack_uint(out, life_ms);
     pack_uint(out, overlap_ms);
+    if (person.size > 0) {
+        pack_string(out, person);
+    }
+}
+
+void command_robot_rotate(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          struct bytes robot, struct bytes key_hash, struct bytes key_name,
+                          uint64_t life_ms, uint64_t overlap_ms)
+{
+    command_robot_hand_over(out, id, actor, robot, key_hash, key_name, life_ms, overlap_ms,
+                            BYTES_NONE);
 }
 
 /* A copy of a key for robot.rotate, because records move when the table changes. */
@@ -393,7 +406,8 @@ static void replace_keys(const struct command_context *context, struct robot_key
     life_ms = life_ms > 0 ? life_ms : life_after(context, &keys[n - 1]);
     overlap_ms = overlap_ms < ROBOT_KEY_LIFE_MAX ? overlap_ms : ROBOT_KEY_LIFE_MAX;
     key->ends_ms = context->stamp_ms + life_ms;
-    if (overlap_ms == 0 && !replays_below(context->txn, LEVEL_9)) {
+    if ((overlap_ms == 0 && !replays_below(context->txn, LEVEL_9)) ||
+        bytes_equal_string(stored_key(context->txn, &keys[0]).name, ROBOT_KEY_NONE)) {
         revoke_all(context->txn, keys, n);
         n = 0;
     }
@@ -407,20 +421,56 @@ static void replace_keys(const struct command_context *context, struct robot_key
     rotate(context, key, keys, n, overlap_ms);
 }
 
+/* It has all effects of a user.put that changes only the person. False: the outcome has failed. */
+static bool give_person(const struct command_context *context, struct bytes robot,
+                        struct bytes person, struct outcome *outcome)
+{
+    struct user_fields fields;
+    struct user_record user;
+    struct unpacker in;
+    struct buffer body;
+
+    if (person.size == 0 || hashes_of(context->txn, robot).size == 0 ||
+        catalog_user(context->txn, robot, &user) != OK) {
+        return true;
+    }
+    fields = user_without_password(&user);
+    fields.person = person;
+    buffer_init(&body, 2 * (size_t)GRANTS_SIZE_MAX);
+    pack_array(&body, 2);
+    user_fields_pack(&body, &fields);
+    pack_uint(&body, user.revision);
+    CHECK(buffer_status(&body) == OK);
+    /* A deleted person's name may have come back, which a new record makes known. */
+    if (!bytes_equal(user.person, person) || account_lacks_person(context->txn, &user)) {
+        unpack_start(&in, buffer_view(&body));
+        apply_user_put(context, &in, outcome);
+        settings_see_command(context, COMMAND_USER_PUT, buffer_view(&body));
+    }
+    buffer_release(&body);
+    return outcome->error == OK;
+}
+
 void apply_robot_rotate(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
     struct robot_key key = {.made_ms = context->stamp_ms};
     uint64_t life_ms, overlap_ms;
+    struct unpacker ahead = *body;
+    bool names_person = catalog_level(context->txn) >= LEVEL_12 &&
+                        unpack_array(&ahead) > ROTATE_FIELDS;
+    struct bytes person;
     struct buffer holders;
 
-    unpack_array_of(body, 5);
+    unpack_array_of(body, ROTATE_FIELDS + names_person);
     key.owner = unpack_string(body, ACTOR_MAX);
     key.hash = unpack_bin(body, ROBOT_KEY_HASH_SIZE);
     key.name = unpack_string(body, ROBOT_KEY_NAME_MAX);
     life_ms = unpack_uint(body);
     overlap_ms = unpack_uint(body);
-    if (!body_check(body, outcome) || !key_check(context, &key, life_ms, outcome)) {
+    person = names_person ? unpack_string(body, ACTOR_MAX) : BYTES_NONE;
+    if (!body_check(body, outcome) || !key_check(context, &key, life_ms, outcome) ||
+        !give_person(context, key.owner, person, outcome)) {
         return;
     }
     if (key_holders_receive(context, &key, &holders, outcome)) {
@@ -441,6 +491,9 @@ void robot_keep_person(const struct command_context *context, struct bytes name,
         struct robot_key key = stored_key(context->txn, &keys[i]);
         struct buffer holders;
 
+        if (key.ends_ms == key.made_ms) { /* It was never valid. */
+            continue;
+        }
         if (key_holders_add(&key, former, &holders, outcome)) {
             key_store(context->txn, &key);
         }

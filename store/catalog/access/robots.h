@@ -23,6 +23,10 @@ constexpr uint64_t ROBOT_KEY_LIFE_MAX = 3650ull * 24 * 3600 * 1000;
 /* In milliseconds. It is also the most for a key that a team's lead receives. */
 constexpr uint64_t ROBOT_KEY_LIFE_DEFAULT = 90ull * 24 * 3600 * 1000;
 
+/* A robot always has a key. From LEVEL_12 on, one that a file creates has this name in place of a
+ * first key, which nobody could receive. It is never valid, and ends with the first real one. */
+#define ROBOT_KEY_NONE "none"
+
 struct robot_key {
     struct bytes hash;         /* SHA-256 of the key's text. */
     struct bytes owner;        /* The robot. */
@@ -52,6 +56,10 @@ void command_robot_put(struct buffer *out, const struct command_id *id, struct b
 void command_robot_rotate(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes robot, struct bytes key_hash, struct bytes key_name,
                           uint64_t life_ms, uint64_t overlap_ms);
+/* From LEVEL_12 on: the same, but the robot first gets this person. */
+void command_robot_hand_over(struct buffer *out, const struct command_id *id, struct bytes actor,
+                             struct bytes robot, struct bytes key_hash, struct bytes key_name,
+                             uint64_t life_ms, uint64_t overlap_ms, struct bytes person);
 /* Removes the robot with its keys. */
 void command_robot_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes robot);
