@@ -25,11 +25,13 @@ struct applying {
     const struct cli_args *args;
     const struct config_choice *choice;
     struct config_files files;
-    json_t *plan;      /* The server's answer. */
-    json_t *changes;   /* The plan's changes, in the words that the user knows. */
-    json_t *leftovers; /* In the same words: settings that the files lack, but that stay. */
-    json_t *warnings;  /* Sentences. */
-    long status;       /* The status of the last reply. */
+    bool prunes_all_kinds;
+    json_t *plan;    /* The server's answer. */
+    json_t *changes; /* The plan's changes, in the words that the user knows. */
+    /* In the same words: settings and waiting changes that the files lack, but that stay. */
+    json_t *leftovers;
+    json_t *warnings; /* Sentences. */
+    long status;      /* The status of the last reply. */
 };
 
 static void applying_release(struct applying *applying)
@@ -71,9 +73,10 @@ static struct cli_call call_of(const struct applying *applying, const char *path
     json_t *skipped = applying->files.skipped;
 
     return (struct cli_call){"POST", path,
-                             json_pack("{s:O, s:b, s:O*, s:O*, s:O*}", "settings",
+                             json_pack("{s:O, s:b, s:O*, s:O*, s:O*, s:O*}", "settings",
                                        applying->files.settings, "prune",
-                                       (int)applying->choice->prunes, "skipped",
+                                       (int)applying->choice->prunes, "all_kinds",
+                                       applying->prunes_all_kinds ? json_true() : NULL, "skipped",
                                        json_object_size(skipped) > 0 ? skipped : NULL, "revision",
                                        json_object_get(applying->plan, "revision"), "digest",
                                        json_object_get(applying->plan, "digest"))};
@@ -95,8 +98,9 @@ static int post(struct applying *applying, const char *path, json_t **answer)
     return code;
 }
 
-/* A cluster whose plans have no digest has no owners either, and would refuse "skipped". */
-static int settle_skipped(struct applying *applying)
+/* A cluster whose plans have no digest has no owners either, and would refuse "skipped" and
+ * "all_kinds". */
+static int settle_pruning(struct applying *applying)
 {
     struct applying probe = {
         applying->args, &(struct config_choice){}, {.settings = json_object()}};
@@ -104,6 +108,8 @@ static int settle_skipped(struct applying *applying)
 
     if (json_object_get(probe.plan, "digest") == NULL) {
         json_object_clear(applying->files.skipped);
+    } else {
+        applying->prunes_all_kinds = applying->choice->kinds.n == 0;
     }
     applying->status = probe.status;
     applying_release(&probe);
@@ -130,6 +136,8 @@ static json_t *in_new_words(const json_t *changes)
 
         if (kind != NULL) {
             json_object_set_new(copy, "kind", json_string(kind->noun));
+        }
+        if (kind != NULL && strcmp(cli_text(change, "action"), "withdraw") != 0) {
             json_object_set_new(copy, "before",
                                 side_in_new_words(kind, json_object_get(change, "before")));
             json_object_set_new(copy, "after",
@@ -161,7 +169,13 @@ static void note_spared(const json_t *plan)
     const json_t *owners = json_object_get(plan, "prunes_only");
     struct buffer text;
 
+    if (owners == NULL) {
+        return;
+    }
     if (json_array_size(owners) == 0) {
+        cli_note("--prune removes nothing, because the cluster has teams, and the files have no "
+                 "owner: to prune settings without an owner, apply all of the cluster's files, "
+                 "including a user or group with admin:**");
         return;
     }
     buffer_init(&text, SIZE_MAX / 8);
@@ -182,6 +196,22 @@ static json_t *leftover_text(const json_t *leftover)
     const char *colon = strchr(name, ':');
     char command[512];
 
+    if (json_object_get(leftover, "revision") != NULL) {
+        return json_sprintf("%s %s has a change by %s that waits for a vote, and is not in the "
+                            "files: add it there, or run: caisson pipeline reject %s --revision %s",
+                            noun, name, cli_text(leftover, "author"),
+                            cli_text(leftover, "pipeline"), cli_text(leftover, "revision"));
+    }
+    if (json_object_get(leftover, "reason") != NULL) {
+        return json_sprintf("%s %s is not in the files, and --prune does not remove it: %s", noun,
+                            name, cli_text(leftover, "reason"));
+    }
+    if (json_object_get(leftover, "needed_by") != NULL) {
+        return json_sprintf("%s %s is not in the files, but pipeline %s needs it for its vote: "
+                            "first delete that pipeline or change its voters, and have that "
+                            "approved; then apply the files again",
+                            noun, name, cli_text(leftover, "needed_by"));
+    }
     if (strcmp(noun, "link") == 0 && colon != NULL) { /* The option takes issuers, too. */
         snprintf(command, sizeof command, "user unlink %s --directory %.*s", colon + 1,
                  (int)(colon - name), name);
@@ -202,13 +232,17 @@ static int plan_files(struct applying *applying, int code)
     if (code == CLI_OK) {
         code = config_check_files(&applying->files);
     }
-    if (code == CLI_OK && json_object_size(applying->files.skipped) > 0) {
-        code = settle_skipped(applying);
+    if (code == CLI_OK && applying->choice->prunes) {
+        code = settle_pruning(applying);
     }
     code = code != CLI_OK ? code : post(applying, PATH, &applying->plan);
     if (code == CLI_OK) {
+        json_t *waiting = in_new_words(json_object_get(applying->plan, "waiting"));
+
         applying->changes = in_new_words(json_object_get(applying->plan, "changes"));
         applying->leftovers = in_new_words(json_object_get(applying->plan, "leftovers"));
+        (void)json_array_extend(applying->leftovers, waiting);
+        json_decref(waiting);
     }
     if (code == CLI_OK && !cli_wants_data()) { /* The data says the same. */
         note_kept(applying->plan);

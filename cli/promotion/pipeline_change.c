@@ -14,6 +14,7 @@
 #include "cli/promotion/unseen.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "node/api/forms/form.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -21,21 +22,47 @@
 /* Changes of a pipeline that wait for approvals: `caisson pipeline show --pending`, `approve` and
  * `reject`. */
 
+/* An empty side of a pending change is a setting that does not exist. */
+static json_t *side_of(const struct form_kind *kind, const json_t *members)
+{
+    return json_object_size(members) > 0 ? form_write(kind, members) : NULL;
+}
+
+/* The change as cli_difference_print() takes it. document: the one in force. */
+static json_t *difference_of(const char *name, const json_t *document, const json_t *change)
+{
+    const char *subject = json_member_string(change, "subject"), *noun = "pipeline";
+    json_t *before = json_object_get(change, "before"), *after = json_object_get(change, "after");
+
+    if (subject == NULL) {
+        before = document_of_pipeline(name, document);
+        after = document_of_pipeline(name, json_object_get(change, "document"));
+        json_object_del(before, "owner"); /* It is no part of a document, and stays. */
+    } else if (bytes_starts_with(bytes_of_string(subject), BYTES_LITERAL("retention "))) {
+        noun = "retention";
+        name = strchr(subject, ' ') + 1;
+        before = side_of(form_kind_find(noun), before);
+        after = side_of(form_kind_find(noun), after);
+    } else {
+        if (bytes_starts_with(bytes_of_string(subject), BYTES_LITERAL("exception "))) {
+            noun = "exception";
+            name = strchr(subject, ' ') + 1;
+            before = json_object_size(before) > 0 ? before : NULL;
+        }
+        json_incref(before);
+        json_incref(after);
+    }
+    return json_pack("[{s:s, s:s, s:s, s:o?, s:o?}]", "kind", noun, "name", name, "action",
+                     before == NULL  ? "add"
+                     : after == NULL ? "remove"
+                                     : "change",
+                     "before", before, "after", after);
+}
+
 static void print_change(const char *name, const json_t *document, const json_t *change)
 {
     const char *subject = json_member_string(change, "subject");
-    json_t *before = subject != NULL ? json_incref(json_object_get(change, "before"))
-                                     : document_of_pipeline(name, document);
-    json_t *after = subject != NULL
-                        ? json_incref(json_object_get(change, "after"))
-                        : document_of_pipeline(name, json_object_get(change, "document"));
-    bool is_exception = subject != NULL &&
-                        bytes_starts_with(bytes_of_string(subject), BYTES_LITERAL("exception "));
-    json_t *changes = json_pack("[{s:s, s:s, s:s, s:o?, s:o?}]", "kind",
-                                is_exception ? "exception" : "pipeline", "name",
-                                is_exception ? cli_text(after, "name") : name, "action",
-                                is_exception && json_object_size(before) == 0 ? "add" : "change",
-                                "before", before, "after", after);
+    json_t *changes = difference_of(name, document, change);
 
     cli_line("%s, revision %s", subject != NULL ? subject : "a new document",
              cli_text(change, "revision"));
@@ -45,7 +72,7 @@ static void print_change(const char *name, const json_t *document, const json_t 
              (long long)json_member_int(change, "wanted", 0));
     cli_difference_print(stdout, changes);
     cli_print_warnings(json_object_get(change, "warnings"));
-    if (json_is_null(json_object_get(after, "tags"))) {
+    if (json_is_null(json_object_get(json_object_get(change, "after"), "tags"))) {
         cli_line("images or attachments have changed since the request: import them again");
     }
     printf("\n");

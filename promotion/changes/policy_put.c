@@ -391,6 +391,12 @@ void apply_pipeline_decide(const struct command_context *context, struct unpacke
         (void)outcome_fail(outcome, ERROR_INVALID, "pipeline.decide: malformed command");
         return;
     }
+    /* An approval carries out somebody else's command, which neither a bundle's other commands
+     * nor the checks of a lead expect. */
+    if (is_approval && (context->is_carried || context->is_delegated)) {
+        (void)outcome_fail(outcome, ERROR_DENIED, "an approval needs a request of its own");
+        return;
+    }
     if (policy_find(context->txn, putting.name, &putting.before) == OK &&
         pending_change_find(context->txn, putting.name, &revision, context->now_ms, &pending)) {
         decide_pending_change(&putting, &pending, is_approval);

@@ -200,6 +200,18 @@ void retention_apply(const struct command_context *context, enum command_kind ki
     vote_release(&vote);
 }
 
+enum error retention_check_lead_deletion(struct catalog_txn *txn, const struct ownership *rule,
+                                         struct reason *why)
+{
+    struct vote vote = {.change = {.owner = rule->owner, .is_delegated = true}};
+    const struct changing changing = {
+        txn, {.is_rule = true, .is_deletion = true, .name = rule->name}, &vote};
+    struct pending_change pending = {.concerns = concerns, .data = &changing};
+
+    name_pending_change(&pending, &changing.change);
+    return pending_change_check_lead(txn, &pending, &vote, why);
+}
+
 void apply_voted_rule_put(const struct command_context *context, struct unpacker *body,
                           struct outcome *outcome)
 {

@@ -12,6 +12,7 @@
  * be the exception from a wider one. */
 
 struct digest;
+struct ownership;
 
 struct retention_change {
     bool is_rule, is_history, is_deletion;
@@ -29,5 +30,8 @@ bool retention_change_read(enum command_kind kind, struct bytes body, struct ret
 /* Apply the command if its vote passes. approved: as in struct pending_change. */
 void retention_apply(const struct command_context *context, enum command_kind kind,
                      struct bytes body, const struct digest *approved, struct outcome *outcome);
+/* For plans: ERROR_DENIED if a lead of the rule's owner could not propose its deletion. */
+enum error retention_check_lead_deletion(struct catalog_txn *txn, const struct ownership *rule,
+                                         struct reason *why);
 
 #endif

@@ -491,3 +491,16 @@ void vote_release(struct vote *vote)
 {
     buffer_release(&vote->memory);
 }
+
+enum error pending_change_check_lead(struct catalog_txn *txn, const struct pending_change *pending,
+                                     struct vote *vote, struct reason *why)
+{
+    struct tally tally = {
+        .txn = txn, .pending = pending, .change = &vote->change, .is_delegated = true};
+    enum error error;
+
+    buffer_init(&tally.pipelines, PACKED_MAX);
+    error = count_all(&tally, why);
+    buffer_release(&tally.pipelines);
+    return error;
+}

@@ -72,6 +72,10 @@ struct vote {
 bool vote_passes(const struct command_context *context, const struct pending_change *pending,
                  struct vote *out, struct outcome *outcome);
 void vote_release(struct vote *vote);
+/* For plans: ERROR_DENIED if vote_passes() would refuse this proposal to a lead of
+ * vote->change.owner. It only reads. */
+enum error pending_change_check_lead(struct catalog_txn *txn, const struct pending_change *pending,
+                                     struct vote *vote, struct reason *why);
 
 /* A pending change that waits; borrowed from the transaction. */
 struct waiting_change {

@@ -178,15 +178,16 @@ static void note_results(struct config_plan *plan, struct bytes body)
 
 static enum error check_body(const json_t *body, struct reason *why)
 {
-    static const char *const allowed[] = {"settings", "prune",  "skipped", "remove",
-                                          "revision", "digest", NULL};
+    static const char *const allowed[] = {"settings", "prune",    "all_kinds", "skipped",
+                                          "remove",   "revision", "digest",    NULL};
     static const char place[] = "the request";
     struct bytes digest = BYTES_NONE;
     int64_t revision = 0;
-    bool prune = false;
+    bool flag = false;
     enum error error = document_check_members(body, place, allowed, NULL, why);
 
-    error = error != OK ? error : document_bool(body, place, "prune", &prune, why);
+    error = error != OK ? error : document_bool(body, place, "prune", &flag, why);
+    error = error != OK ? error : document_bool(body, place, "all_kinds", &flag, why);
     error = error != OK ? error : document_text(body, place, "digest", &digest, why);
     return error != OK ? error
                        : document_int(body, place, "revision", 0, INT64_MAX, &revision, why);
@@ -309,6 +310,9 @@ static json_t *answer_of(const struct api_call *call, const json_t *settings,
     if (json_array_size(plan->leftovers) > 0) {
         json_object_set(answer, "leftovers", plan->leftovers);
     }
+    if (json_array_size(plan->waiting) > 0) {
+        json_object_set(answer, "waiting", plan->waiting);
+    }
     if (plan->prunes_only != NULL) {
         json_object_set(answer, "prunes_only", plan->prunes_only);
     }
@@ -345,11 +349,14 @@ static enum error check_confirmed(const struct config_plan *plan, const json_t *
 
 static enum error make_checked_plan(const struct api_call *call, const json_t *body)
 {
-    const struct config_request request = {.actor = call->actor,
-                                           .settings = json_object_get(body, "settings"),
-                                           .prunes = json_is_true(json_object_get(body, "prune")),
-                                           .skipped = json_object_get(body, "skipped"),
-                                           .remove = json_object_get(body, "remove")};
+    const struct config_request request = {
+        .actor = call->actor,
+        .settings = json_object_get(body, "settings"),
+        .prunes = json_is_true(json_object_get(body, "prune")),
+        .prunes_all_kinds = json_is_true(json_object_get(body, "all_kinds")),
+        .skipped = json_object_get(body, "skipped"),
+        .remove = json_object_get(body, "remove"),
+        .now_ms = agreed_time_ms(call->worker)};
     struct applying *applying = call->state;
     struct reason *why = &applying->plan_why;
     struct config_rights rights;
@@ -382,8 +389,10 @@ static enum error make_plan(const struct api_call *call, const json_t *body)
     for (size_t i = 0; i < applying->plan.n; i++) {
         const struct config_step *step = &applying->plan.steps[i];
 
-        lint_for_dry_run(call->exchange, &(struct pattern_scope){call->txn, settings},
-                         step->handler->kind->list, step->name, step->after);
+        if (step->action != CONFIG_WITHDRAW) {
+            lint_for_dry_run(call->exchange, &(struct pattern_scope){call->txn, settings},
+                             step->handler->kind->list, step->name, step->after);
+        }
     }
     return OK;
 }

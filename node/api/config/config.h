@@ -9,7 +9,8 @@
  *                              "quotas": [...], ...}}: form_kinds[] lists the kinds
  *   POST   /api/v1/config      {"settings": as above, "prune": false}: the changes it would make;
  *                              {"revision": 812, "changes": [{"kind": "groups", "name": "web",
- *                              "action": "add" | "change" | "remove", "before", "after"}]}.
+ *                              "action": "add" | "change" | "remove" | "withdraw", "before",
+ *                              "after"}]}.
  *                              With the "revision" of such an answer, makes these changes,
  *                              all or none; 409 if settings have changed since, or with its
  *                              "digest" only if the changes would be others now

@@ -9,12 +9,15 @@
 #include "node/api/access/leavers.h"
 #include "node/api/config/config_rights.h"
 #include "node/api/config/kinds.h"
+#include "node/api/config/proposals.h"
 #include "node/api/config/prune.h"
+#include "node/api/config/voters.h"
 #include "node/api/mirrors/mirrors.h"
 #include "node/api/owned.h"
 #include "node/api/removals.h"
 #include "node/api/setting_patterns.h"
 #include "node/http/handler/propose.h"
+#include "promotion/policy/policy_change.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
@@ -33,7 +36,7 @@ struct planning {
     struct config_plan *plan;
     const struct config_rights *rights;
     struct catalog_txn *txn;
-    struct bytes actor;
+    const struct config_request *request;
     struct prune_scope scope; /* It has no owner unless the request prunes. */
     struct command_id id;
     const json_t *all; /* All settings of the files. */
@@ -61,6 +64,7 @@ void config_plan_release(struct config_plan *plan)
     json_decref(plan->patterns);
     json_decref(plan->kept);
     json_decref(plan->leftovers);
+    json_decref(plan->waiting);
     json_decref(plan->prunes_only);
     json_decref(plan->refused);
     *plan = (struct config_plan){};
@@ -98,7 +102,7 @@ static enum error write_command(struct planning *planning, struct bytes name, js
                                 struct buffer *out)
 {
     struct api_call call = {.txn = planning->txn,
-                            .actor = planning->actor,
+                            .actor = planning->request->actor,
                             .name = name,
                             .body = object,
                             .together = planning->all,
@@ -421,6 +425,53 @@ static void spare(struct planning *planning, struct bytes owner)
     }
 }
 
+/* Does the request prune the settings of this kind that have an owner, or those that have none? */
+static bool prunes_kind(const struct config_request *request, const struct setting_handler *handler,
+                        bool has_owner)
+{
+    return request->prunes && (json_object_get(request->settings, handler->kind->list) != NULL ||
+                               (request->prunes_all_kinds && has_owner));
+}
+
+/* Returns the new entry, which is borrowed. Pipelines come first, because they must be deleted
+ * first: until then, other deletions may wait for their vote, or take their voters. */
+static json_t *add_leftover(struct config_plan *plan, const struct setting_handler *handler,
+                            struct bytes name)
+{
+    json_t *leftover =
+        json_pack("{s:s, s:o}", "kind", handler->kind->list, "name", json_of_text(name));
+
+    json_array_insert_new(plan->leftovers,
+                          handler->owned == OWNED_PIPELINE ? 0 : json_array_size(plan->leftovers),
+                          leftover);
+    return leftover;
+}
+
+static enum error prune_object(struct planning *planning, struct bytes name, json_t *before)
+{
+    const struct setting_handler *handler = planning->handler;
+    const struct ownership setting = {handler->owned, name, json_member_bytes(before, "owner")};
+    enum prune_verdict verdict = prune_judge(&planning->scope, handler, setting.owner);
+    struct reason why;
+
+    if (!prunes_kind(planning->request, handler, setting.owner.size > 0)) {
+        return OK;
+    }
+    if (verdict == PRUNE_REMOVE) {
+        if (config_rights_check_removal(planning->rights, planning->request->actor, &setting,
+                                        &why) == OK) {
+            return plan_removal(planning, before);
+        }
+        json_object_set_new(add_leftover(planning->plan, handler, name), "reason",
+                            json_of_text(bytes_of_string(why.text)));
+    } else if (verdict == PRUNE_SPARE) {
+        spare(planning, setting.owner);
+    } else if (planning->kind->always == NULL) {
+        (void)add_leftover(planning->plan, handler, name);
+    }
+    return OK;
+}
+
 static enum error plan_pruning(struct planning *planning)
 {
     enum error error = OK;
@@ -429,20 +480,8 @@ static enum error plan_pruning(struct planning *planning)
 
     json_object_foreach(planning->current, key, before)
     {
-        struct bytes owner = json_member_bytes(before, "owner");
-        enum prune_verdict verdict = prune_judge(&planning->scope, planning->handler, owner);
-
-        if (error != OK || json_object_get(planning->wanted, key) != NULL) {
-            continue;
-        }
-        if (verdict == PRUNE_REMOVE) {
-            error = plan_removal(planning, before);
-        } else if (verdict == PRUNE_SPARE) {
-            spare(planning, owner);
-        } else if (planning->kind->always == NULL) {
-            json_array_append_new(
-                planning->plan->leftovers,
-                json_pack("{s:s, s:s}", "kind", planning->kind->list, "name", key));
+        if (error == OK && json_object_get(planning->wanted, key) == NULL) {
+            error = prune_object(planning, bytes_of_string(key), before);
         }
     }
     return error;
@@ -492,6 +531,137 @@ static void close_kind(struct planning *planning)
 {
     json_decref(planning->current);
     json_decref(planning->wanted);
+}
+
+/* --- the voters of pipelines ------------------------------------------------------------------ */
+
+/* The subject of a user or a group, which may be stored in text. Empty for other kinds. */
+static struct bytes subject_of(const struct form_kind *kind, struct bytes name,
+                               struct group_subject *text)
+{
+    if (kind == &form_kinds[KIND_GROUP]) {
+        return subject_of_group(name, text);
+    }
+    return kind == &form_kinds[KIND_USER] ? name : BYTES_LITERAL("");
+}
+
+/* The users and groups that the plan removes, or advises to remove: an object with the leftover of
+ * each subject, or true. */
+static json_t *find_going(const struct config_plan *plan)
+{
+    json_t *going = json_object(), *leftover;
+    struct group_subject text;
+    struct bytes subject;
+    size_t i;
+
+    for (i = 0; i < plan->n; i++) {
+        if (plan->steps[i].action == CONFIG_REMOVE) {
+            subject = subject_of(plan->steps[i].handler->kind, plan->steps[i].name, &text);
+            json_object_setn_new(going, (const char *)subject.data, subject.size, json_true());
+        }
+    }
+    json_array_foreach(plan->leftovers, i, leftover)
+    {
+        if (json_object_get(leftover, "reason") == NULL) {
+            subject = subject_of(form_kind_find(json_member_string(leftover, "kind")),
+                                 json_member_bytes(leftover, "name"), &text);
+            json_object_setn(going, (const char *)subject.data, subject.size, leftover);
+        }
+    }
+    json_object_del(going, "");
+    return going;
+}
+
+/* Turn the removals of voters that a pipeline needs into leftovers. */
+static void keep_voters(struct planning *planning)
+{
+    struct config_plan *plan = planning->plan;
+    json_t *going = find_going(plan), *pipeline;
+    json_t *needed = voters_find_needed(planning->txn, planning->all, going);
+    const char *key;
+    size_t n = 0;
+
+    for (size_t i = 0; i < plan->n; i++) {
+        struct config_step *step = &plan->steps[i];
+        struct group_subject text;
+        struct bytes subject = subject_of(step->handler->kind, step->name, &text);
+
+        if (json_object_getn(needed, (const char *)subject.data, subject.size) != NULL) {
+            json_object_setn(going, (const char *)subject.data, subject.size,
+                             add_leftover(plan, step->handler, step->name));
+            step_release(step);
+        } else {
+            plan->steps[n++] = *step;
+        }
+    }
+    plan->n = n;
+    json_object_foreach(needed, key, pipeline)
+    {
+        json_object_set(json_object_get(going, key), "needed_by", pipeline);
+    }
+    json_decref(needed);
+    json_decref(going);
+}
+
+/* --- changes that wait for a vote ------------------------------------------------------------- */
+
+/* Do the files want the setting as it is, or, if it does not exist yet, not at all? Otherwise the
+ * plan's own command continues or replaces the proposal, or the files are about other things. */
+static bool is_unwanted(const struct planning *planning, const struct setting_proposal *proposal)
+{
+    const struct setting_handler *handler = proposal->handler;
+
+    for (size_t i = 0; i < planning->plan->n; i++) {
+        const struct config_step *step = &planning->plan->steps[i];
+
+        if (step->handler == handler && step->command.size > 0 &&
+            bytes_equal(step->name, proposal->name)) {
+            return false;
+        }
+    }
+    return owned_exists(planning->txn, handler->owned, proposal->name)
+               ? setting_find(handler->kind, json_object_get(planning->all, handler->kind->list),
+                              proposal->name, NULL) != NULL
+               : prunes_kind(planning->request, handler, proposal->owner.size > 0) &&
+                     prune_scope_has(&planning->scope, proposal->owner);
+}
+
+/* It comes first, because another step may end the vote, and the withdrawal would then fail. */
+static void add_withdrawal(struct planning *planning, const struct setting_proposal *proposal)
+{
+    struct config_plan *plan = planning->plan;
+    struct config_step step = {proposal->handler, CONFIG_WITHDRAW, .command = api_command()};
+
+    step.before = json_pack("{s:o, s:o, s:o}", "name", json_of_text(proposal->name), "owner",
+                            json_of_text(proposal->owner), "pending_change",
+                            json_of_digest(&proposal->revision));
+    step.name = json_member_bytes(step.before, "name");
+    command_pipeline_decide(&step.command, &planning->id, planning->request->actor,
+                            proposal->pipeline, &proposal->revision, false);
+    plan->steps = memory_resize_array(plan->steps, plan->n + 1, sizeof *plan->steps);
+    memmove(plan->steps + 1, plan->steps, plan->n++ * sizeof *plan->steps);
+    plan->steps[0] = step;
+}
+
+static void plan_proposal(void *data, const struct setting_proposal *proposal)
+{
+    struct planning *planning = data;
+
+    if (!is_unwanted(planning, proposal)) {
+        return;
+    }
+    if (bytes_equal(proposal->author, planning->request->actor) && !planning->rights->is_auditor &&
+        config_rights_manage(planning->rights, proposal->owner) &&
+        catalog_level(planning->txn) >= LEVEL_12 && planning->plan->n < BUNDLE_MAX) {
+        add_withdrawal(planning, proposal);
+        return;
+    }
+    json_array_append_new(
+        planning->plan->waiting,
+        json_pack("{s:s, s:o, s:o, s:o, s:o}", "kind", proposal->handler->kind->list, "name",
+                  json_of_text(proposal->name), "author", json_of_text(proposal->author),
+                  "pipeline", json_of_text(proposal->pipeline), "revision",
+                  json_of_digest(&proposal->revision)));
 }
 
 /* --- members that leave groups ---------------------------------------------------------------- */
@@ -584,7 +754,7 @@ static enum error check_own_access(struct planning *planning)
         const struct config_step *step = &plan->steps[i];
 
         if (step->action == CONFIG_REMOVE) {
-            error = prune_check_own_access(planning->txn, planning->actor, step->handler,
+            error = prune_check_own_access(planning->txn, planning->request->actor, step->handler,
                                            step->name, groups, planning->why);
         }
         if (error != OK) {
@@ -684,8 +854,8 @@ static enum error plan_kinds(struct planning *planning, const struct config_requ
     for (size_t i = KINDS; i > 0 && error == OK; i--) {
         const char *list = form_kinds[i - 1].list;
         const json_t *names = json_object_get(request->remove, list);
-        /* Only kinds that the files themselves have are pruned. */
-        bool prunes = request->prunes && json_object_get(request->settings, list) != NULL;
+        bool prunes = prunes_kind(request, setting_handlers[i - 1],
+                                  setting_handlers[i - 1]->owned != OWNED_NONE);
 
         if (prunes || names != NULL) {
             error = open_kind(planning, setting_handlers[i - 1]);
@@ -701,7 +871,7 @@ enum error config_plan_make(const struct config_rights *rights,
                             const struct config_request *request, struct config_plan *out,
                             struct reason *why)
 {
-    struct planning planning = {out, rights, rights->txn, request->actor, .why = why};
+    struct planning planning = {out, rights, rights->txn, request, .why = why};
     enum error error = check_request(request, why);
     json_t *all;
 
@@ -712,6 +882,7 @@ enum error config_plan_make(const struct config_rights *rights,
     out->patterns = json_object();
     out->kept = json_array();
     out->leftovers = json_array();
+    out->waiting = json_array();
     out->seen = catalog_settings_index(rights->txn);
     command_id_make(&planning.id);
     planning.all = all = mirrors_with_remotes(rights->txn, request->settings);
@@ -722,6 +893,12 @@ enum error config_plan_make(const struct config_rights *rights,
         }
     }
     error = plan_kinds(&planning, request);
+    if (error == OK && request->prunes) {
+        keep_voters(&planning);
+    }
+    if (error == OK) {
+        proposals_walk(rights, request->now_ms, plan_proposal, &planning);
+    }
     error = error != OK ? error : check_leavers(&planning);
     error = error != OK || rights->is_auditor ? error : check_own_access(&planning);
     out->is_narrow = error == OK && is_narrow(&planning);
@@ -759,59 +936,4 @@ json_t *config_export(const struct config_rights *rights)
                             owned_list(rights->txn, setting_handlers[i], &rights->reader));
     }
     return all;
-}
-
-/* --- for people ------------------------------------------------------------------------------- */
-
-/* The members in which an object differs from another one (NULL: all), without its secret. */
-static json_t *difference(const struct form_kind *kind, const json_t *object, const json_t *other)
-{
-    json_t *shown = json_object(), *value;
-    const char *key;
-
-    json_object_foreach((json_t *)(uintptr_t)object, key, value)
-    {
-        const json_t *there = json_object_get(other, key);
-
-        if (there == NULL || !json_equal(value, there)) {
-            json_object_set(shown, key, value);
-        }
-    }
-    for (const struct form_field *field = kind->fields; field->name != NULL; field++) {
-        if (field->is_secret && json_object_get(shown, form_api_name(field)) != NULL) {
-            json_object_set_new(shown, form_api_name(field), json_string("(new)"));
-        }
-    }
-    return shown;
-}
-
-static json_t *spelled(const struct form_kind *kind, json_t *object, bool as_document)
-{
-    return as_document && object != NULL ? form_write(kind, object) : json_incref(object);
-}
-
-json_t *config_plan_json(const struct config_plan *plan, bool as_documents)
-{
-    static const char *const actions[] = {
-        [CONFIG_ADD] = "add", [CONFIG_CHANGE] = "change", [CONFIG_REMOVE] = "remove"};
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < plan->n; i++) {
-        const struct config_step *step = &plan->steps[i];
-        json_t *object = json_pack("{s:s, s:o, s:s}", "kind", step->handler->kind->list, "name",
-                                   json_of_text(step->name), "action", actions[step->action]);
-        json_t *before = spelled(step->handler->kind, step->before, as_documents);
-        json_t *after = spelled(step->handler->kind, step->after, as_documents);
-
-        json_object_set_new(object, "before",
-                            before != NULL ? difference(step->handler->kind, before, after)
-                                           : json_null());
-        json_object_set_new(object, "after",
-                            after != NULL ? difference(step->handler->kind, after, before)
-                                          : json_null());
-        json_decref(before);
-        json_decref(after);
-        json_array_append_new(list, object);
-    }
-    return list;
 }

@@ -15,7 +15,14 @@
 struct config_rights;
 struct setting_handler;
 
-enum config_action { CONFIG_ADD = 1, CONFIG_CHANGE, CONFIG_REMOVE };
+enum config_action {
+    CONFIG_ADD = 1,
+    CONFIG_CHANGE,
+    CONFIG_REMOVE,
+    /* End the actor's change that waits for a vote. The step has no after, and its before is
+     * {"name", "owner", "pending_change": the revision}. */
+    CONFIG_WITHDRAW,
+};
 
 struct config_step {
     const struct setting_handler *handler;
@@ -35,7 +42,12 @@ struct config_plan {
     size_t n;
     json_t *patterns; /* The patterns of the steps, as setting_patterns_check() has seen them. */
     json_t *kept; /* [{"kind", "name", "deny"}]: deny rules that stay although files lack them. */
-    json_t *leftovers; /* [{"kind", "name"}]: settings that the files lack, but that stay. */
+    /* [{"kind", "name"}]: settings that the files lack, but that stay. One may have "reason", which
+     * says why the caller may not remove it, or "needed_by", a pipeline that it has a vote in. */
+    json_t *leftovers;
+    /* [{"kind", "name", "author", "pipeline", "revision"}]: changes that the files lack, but that
+     * go on waiting for a vote. */
+    json_t *waiting;
     /* The owners whose settings are pruned, if the caller could have pruned others. Else NULL. */
     json_t *prunes_only;
     json_t *refused; /* config_plan_step_detail() of the object that caused an error, or NULL. */
@@ -43,12 +55,14 @@ struct config_plan {
 
 struct config_request {
     struct bytes actor;
-    /* {"groups": [...], ...}, with the lists of form_kinds[]. Kinds without one stay unchanged. */
+    /* {"groups": [...], ...}, with the lists of form_kinds[]. Other kinds stay unchanged. */
     const json_t *settings;
     /* Remove objects that are not in their list, as far as node/api/config/prune.h allows. */
     bool prunes;
+    bool prunes_all_kinds; /* Also those that have an owner, and whose kind has no list. */
     const json_t *skipped; /* For prune_scope_make(); may be NULL. */
     const json_t *remove;  /* {"groups": ["web"], ...}: remove these objects; may be NULL. */
+    uint64_t now_ms;
 };
 
 /* Errors such as ERROR_INVALID name the object. Release *out in any case. */

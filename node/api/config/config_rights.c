@@ -6,8 +6,11 @@
 #include "node/api/setting.h"
 #include "node/api/setting_patterns.h"
 #include "node/http/exchange.h"
+#include "promotion/changes/retention_vote.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/command.h"
+#include "store/catalog/config/lead_commands.h"
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
@@ -174,6 +177,10 @@ enum error config_rights_check_change(const struct config_rights *rights,
     struct bytes owner = json_member_bytes(before != NULL ? before : after, "owner");
     bool gets_default = before == NULL && owner.size == 0 && handler->owned != OWNED_NONE;
 
+    if ((rights->is_auditor || (owner.size > 0 && !may_change(rights, owner))) &&
+        owner_explain_obstacle(&rights->view, owner, why)) {
+        return ERROR_DENIED;
+    }
     if (rights->is_auditor) {
         return fail(why, ERROR_DENIED,
                     "you may read settings, but not change them: to see what would change, run "
@@ -191,4 +198,22 @@ enum error config_rights_check_change(const struct config_rights *rights,
                 "this needs admin on all of its owner " BYTES_FMT
                 ": ask a lead of that team, or an administrator",
                 BYTES_ARG(owner));
+}
+
+enum error config_rights_check_removal(const struct config_rights *rights, struct bytes actor,
+                                       const struct ownership *setting, struct reason *why)
+{
+    const struct command_context context = {.txn = rights->txn, .actor = actor};
+    struct outcome outcome = {.error = OK};
+
+    if (config_rights_manage(rights, BYTES_NONE)) {
+        return OK;
+    }
+    if (!lead_may_delete(&context, setting, &outcome)) {
+        *why = outcome.why;
+        return ERROR_DENIED;
+    }
+    return setting->kind == OWNED_RETENTION
+               ? retention_check_lead_deletion(rights->txn, setting, why)
+               : OK;
 }

@@ -48,5 +48,9 @@ struct bytes config_rights_default_owner(const struct config_rights *rights,
 enum error config_rights_check_change(const struct config_rights *rights,
                                       const struct setting_handler *handler, const json_t *before,
                                       const json_t *after, struct reason *why);
+/* For a stored setting of an owner that the caller manages. ERROR_DENIED, with the sentence of the
+ * log: only an administrator of the cluster may delete it, and the caller's plan is not theirs. */
+enum error config_rights_check_removal(const struct config_rights *rights, struct bytes actor,
+                                       const struct ownership *setting, struct reason *why);
 
 #endif

@@ -12,6 +12,7 @@
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
+#include "store/catalog/table.h"
 
 #include <stdlib.h>
 
@@ -105,7 +106,8 @@ void prune_scope_make(struct prune_scope *scope, const struct config_rights *rig
     } else {
         json_object_update(survey.owners, survey.pipeline_owners);
     }
-    if (survey.has_administrator || json_object_size(survey.owners) == 0) {
+    if (survey.has_administrator ||
+        json_object_size(survey.owners) + table_count(rights->txn, TABLE_SETTING_OWNERS) == 0) {
         json_object_set_new(survey.owners, "", json_true());
     }
     json_object_foreach(survey.owners, owner, value)

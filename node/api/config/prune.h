@@ -9,9 +9,9 @@
 /* What a plan may remove because the files lack it: only settings whose owner occurs in the files,
  * and that the caller manages.
  *
- * A team's files often have a few documents without an owner, such as its quota and the group of
- * its leads. Those of the other teams have no owner either, and must stay. So in files with owners,
- * "no owner" only counts if they are the cluster's files, which are those that have a user or a
+ * A team's files often have documents without an owner, such as its quota and the group of its
+ * leads. Those of the other teams have no owner either, and must stay. So once the files or the
+ * cluster have any owner, "no owner" only counts in the cluster's files, which have a user or a
  * group with admin on the cluster. There, a pipeline's owner does not count, because
  * administrators create the pipelines of teams that keep their other settings elsewhere. */
 

@@ -34,6 +34,7 @@
 #include "promotion/views/gate_urls.h"
 #include "promotion/views/view.h"
 #include "store/catalog/access/groups.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/glob_pairs.h"
@@ -102,8 +103,10 @@ enum error pipeline_get(struct api_call *call)
     error = number > 0 ? policy_find_number(call->txn, call->name, number, &record)
                        : policy_find(call->txn, call->name, &record);
     if (error != OK || pipeline_check_visible(call->exchange, call->txn, call->name, NULL) != OK) {
-        return fail(call->why, ERROR_NOT_FOUND,
-                    "there is no such pipeline; create it with caisson apply -f FILE");
+        return fail(call->why, ERROR_NOT_FOUND, "there is no such pipeline%s",
+                    exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)
+                        ? "; create it with caisson apply -f FILE"
+                        : " that you may read: see `caisson pipeline list`");
     }
     set_etag(call, &record.revision);
     /* The record's text came from json_write(): if nothing is hidden and there is no owner, the
@@ -341,7 +344,8 @@ enum error pipeline_put(struct api_call *call)
     return error;
 }
 
-/* 200: in force, or an earlier change was withdrawn; 202: the change waits for approval. */
+/* 200: in force; 202: the change waits for approval. The document that is in force changes
+ * nothing, so a change that waits outlasts a request that only states the owner. */
 enum error pipeline_put_view(struct api_call *call)
 {
     struct policy_result put;

@@ -83,7 +83,7 @@ static const struct settings_command {
     {COMMAND_READ_ONLY_PUT, true, REACH_CLUSTER},
     {COMMAND_READ_ONLY_DELETE, true, REACH_CLUSTER},
     {COMMAND_PIPELINE_PUT, true, REACH_NAMED},
-    {COMMAND_PIPELINE_DECIDE, false, REACH_ANY},
+    {COMMAND_PIPELINE_DECIDE, true, REACH_ANY}, /* Carried only to reject, from LEVEL_12 on. */
     {COMMAND_PIPELINE_DELETE, false, REACH_NAMED},
     {COMMAND_KNOWN_KEY_PUT, true, REACH_CLUSTER},
     {COMMAND_WEBHOOK_PUT, true, REACH_NAMED},
@@ -105,11 +105,12 @@ static const struct settings_command *settings_command_of(enum command_kind kind
     return NULL;
 }
 
-static bool is_carried(enum command_kind kind)
+static bool is_carried(struct catalog_txn *txn, enum command_kind kind)
 {
     const struct settings_command *command = settings_command_of(kind);
 
-    return command != NULL && command->is_carried;
+    return command != NULL && command->is_carried &&
+           (kind != COMMAND_PIPELINE_DECIDE || catalog_level(txn) >= LEVEL_12);
 }
 
 uint64_t catalog_settings_index(struct catalog_txn *txn)
@@ -327,7 +328,7 @@ static void apply_carried(const struct command_context *context, struct bytes co
     if (command.size == 0 && catalog_level(context->txn) >= LEVEL_12) {
         return;
     }
-    if (command_body_read(command, &kind, &body) != OK || !is_carried(kind)) {
+    if (command_body_read(command, &kind, &body) != OK || !is_carried(context->txn, kind)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "a bundle cannot contain this command");
         return;
     }

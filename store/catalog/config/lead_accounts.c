@@ -244,3 +244,19 @@ bool lead_may_move_members(const struct command_context *context, const struct o
     }
     return true;
 }
+
+bool lead_may_take_group_out(const struct command_context *context, const struct ownership *group,
+                             struct outcome *outcome)
+{
+    struct moving moving = {context, group, outcome};
+    struct names outer = {.n = 0};
+    struct group_subject text;
+    bool may_leave = true;
+
+    subject_listing_groups(context->txn, subject_of_group(group->name, &text), &outer);
+    for (size_t i = 0; i < outer.n && may_leave; i++) {
+        may_leave = check_move(&moving, names_at(&outer, i), BYTES_NONE);
+    }
+    free(outer.more);
+    return may_leave;
+}

@@ -23,5 +23,8 @@ bool lead_may_control_robot(const struct command_context *context, const struct 
  * size of the undo records before the command. */
 bool lead_may_move_members(const struct command_context *context, const struct ownership *setting,
                            size_t start, struct outcome *outcome);
+/* The same judgement in advance, for the deletion of a group. */
+bool lead_may_take_group_out(const struct command_context *context, const struct ownership *group,
+                             struct outcome *outcome);
 
 #endif

@@ -7,6 +7,7 @@
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/lead_accounts.h"
+#include "store/catalog/config/lead_nesting.h"
 #include "store/catalog/config/lead_shares.h"
 #include "store/catalog/config/leads.h"
 #include "store/catalog/config/owners.h"
@@ -113,6 +114,7 @@ static const struct lead_command {
     {COMMAND_EXCEPTION_PUT, OWNED_EXCEPTION, TABLE_EXCEPTIONS},
     {COMMAND_EXCEPTION_DELETE, OWNED_EXCEPTION, TABLE_EXCEPTIONS, true},
     {COMMAND_PIPELINE_PUT, OWNED_PIPELINE, TABLE_N},
+    {COMMAND_PIPELINE_DECIDE, OWNED_PIPELINE, TABLE_N}, /* Its apply only lets them reject. */
 };
 
 enum : unsigned {
@@ -133,6 +135,7 @@ static const unsigned followers[TABLE_N] = {
     [TABLE_PIPELINES] = ROBOTS | RETENTION | EXCEPTIONS | PIPELINES,
     [TABLE_GROUPS] = GROUPS | ROBOTS, /* The lists that a deleted member leaves. */
     [TABLE_MEMBERSHIPS] = GROUPS | ROBOTS,
+    [TABLE_USERS] = ROBOTS, /* A new key can come with a new person. */
     [TABLE_ROBOTS] = ROBOTS,
     [TABLE_ROBOT_KEYS] = ROBOTS,
     [TABLE_ACCOUNTS] = ROBOTS,
@@ -229,7 +232,8 @@ static bool judge_account(const struct judging *judging, const struct ownership 
            (setting->kind != OWNED_ROBOT || lead_may_control_robot(context, setting, outcome)) &&
            lead_may_move_members(context, setting, judging->start, outcome) &&
            (setting->kind != OWNED_GROUP ||
-            team_may_add_members(context, setting, judging->start, outcome));
+            (lead_may_nest_groups(context, setting, judging->start, outcome) &&
+             team_may_add_members(context, setting, judging->start, outcome)));
 }
 
 static bool judge_tables(const struct judging *judging)
@@ -295,4 +299,20 @@ void lead_commands_apply(const struct command_context *context, const struct com
     if (outcome->error == OK) {
         judge(&judging);
     }
+}
+
+bool lead_may_delete(const struct command_context *context, const struct ownership *setting,
+                     struct outcome *outcome)
+{
+    struct setting_reach reach;
+    struct bytes value;
+
+    PRE(setting->kind != OWNED_NONE && setting->kind != OWNED_PIPELINE);
+    if (table_get(context->txn, values[setting->kind].table, setting->name, &value) != OK) {
+        return true;
+    }
+    reach = values[setting->kind].reach_of(context->txn, setting->name, value);
+    return setting_deletion_check(context->txn, setting, &reach, outcome) &&
+           (setting->kind != OWNED_ROBOT || lead_may_control_robot(context, setting, outcome)) &&
+           (setting->kind != OWNED_GROUP || lead_may_take_group_out(context, setting, outcome));
 }

@@ -11,11 +11,16 @@
 struct command_context;
 struct command_row;
 struct outcome;
+struct ownership;
 struct unpacker;
 
 /* Call the row's apply. If the command is delegated, fail the outcome unless its actor may change
  * all that it has changed, and store the owner of a new setting. */
 void lead_commands_apply(const struct command_context *context, const struct command_row *row,
                          struct unpacker *body, struct outcome *outcome);
+/* For plans: would these checks let a lead of its owner delete the setting, which is no pipeline?
+ * It only reads, and the context needs only txn and actor. False: the outcome has failed. */
+bool lead_may_delete(const struct command_context *context, const struct ownership *setting,
+                     struct outcome *outcome);
 
 #endif

@@ -155,10 +155,27 @@ static bool find_default(const struct command_context *context, const struct set
 
 /* --- changes ---------------------------------------------------------------------------------- */
 
+static bool has_deny_rule(const struct setting_reach *reach)
+{
+    struct grant grant;
+
+    GRANT_FOR_EACH (grant, reach != NULL ? reach->grants : BYTES_NONE) {
+        if ((grant.bits & GRANT_DENIES) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* stated: NULL if the command states no owner. *owner: the stored one, and then the result. */
 static bool check_lead(const struct command_context *context, const struct setting_change *change,
                        const struct bytes *stated, struct bytes *owner, struct outcome *outcome)
 {
+    /* This comes first, because the new rule may apply to the actor, who then seems no lead. */
+    if (has_deny_rule(change->after) && !has_deny_rule(change->before)) {
+        return lead_refuse(outcome, change->kind, change->name,
+                           "it has a deny rule, and leads cannot set those");
+    }
     if (change->before == NULL && stated == NULL) {
         return find_default(context, change, owner, outcome);
     }
@@ -232,4 +249,11 @@ bool setting_change_check(const struct command_context *context,
     }
     snprintf(out->text, sizeof out->text, BYTES_FMT, BYTES_ARG(owner));
     return true;
+}
+
+bool setting_deletion_check(struct catalog_txn *txn, const struct ownership *setting,
+                            const struct setting_reach *reach, struct outcome *outcome)
+{
+    return check_values(txn, &(struct setting_change){setting->kind, setting->name, reach},
+                        setting->owner, outcome);
 }

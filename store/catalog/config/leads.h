@@ -41,6 +41,11 @@ bool setting_change_check(const struct command_context *context,
                           const struct setting_change *change, struct owner *out,
                           struct outcome *outcome);
 
+/* The part of that check for a lead's deletion that depends on the setting's value. It only reads.
+ */
+bool setting_deletion_check(struct catalog_txn *txn, const struct ownership *setting,
+                            const struct setting_reach *reach, struct outcome *outcome);
+
 /* Fails the outcome with ERROR_DENIED, and returns false. reason continues "only an administrator
  * of the cluster can make this change to group NAME, because ". */
 [[gnu::format(printf, 4, 5)]]

@@ -12,8 +12,8 @@
 
 enum effect { ADDS, CHANGES, REMOVES };
 
-/* The first row whose `start` begins the record's kind counts. Kinds without a row repeat what the
- * tables show. */
+/* The first row whose `start` begins the record's kind counts. Kinds without a row, or with one
+ * that has no kind, repeat what the tables show. */
 static const struct event {
     const char *start, *kind;
     enum effect effect;
@@ -34,6 +34,7 @@ static const struct event {
     {"override.given", "promotion", CHANGES, true, "overridden"},
     {"promotion.", "promotion", CHANGES},
     {"policy.deleted", "pipeline", REMOVES, true},
+    {"policy.change-made"},
     {"policy.", "pipeline", CHANGES, true},
     {"stage.imported", "promotion", ADDS},
     {"drill.recorded", "drill", ADDS},
@@ -44,7 +45,7 @@ static const struct event *event_of(struct bytes kind)
 {
     for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
         if (bytes_starts_with(kind, bytes_of_string(events[i].start))) {
-            return &events[i];
+            return events[i].kind != NULL ? &events[i] : NULL;
         }
     }
     return NULL;
@@ -82,6 +83,13 @@ static void drop_bookkeeping(struct part *part)
 
     for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
         part_drop_member(part, members[i]);
+    }
+    /* These describe the proposal of another setting, and would look like changes of the pipeline.
+     */
+    if (strcmp(part->kind, "pipeline") == 0 && json_object_get(part->after, "subject") != NULL) {
+        part_drop_member(part, "author");
+        part_drop_member(part, "owner");
+        part_drop_member(part, "revision");
     }
 }
 

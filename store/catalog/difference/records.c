@@ -110,7 +110,9 @@ static void refine_user(const struct reading *reading)
 
 static json_t *robot_key_text(const json_t *fields)
 {
-    return json_sprintf("one that ends %s", text_of(fields, "ends"));
+    return json_equal(json_object_get(fields, "made"), json_object_get(fields, "ends"))
+               ? json_string("none that is valid")
+               : json_sprintf("one that ends %s", text_of(fields, "ends"));
 }
 
 static void refine_robot_key(const struct reading *reading)
@@ -260,6 +262,29 @@ static void refine_gc(const struct reading *reading)
     rename_member(reading->part, "milliseconds", member);
     part_set_name(reading->part, BYTES_LITERAL("cluster"));
     reading->part->is_detail = true;
+}
+
+static void name_count(json_t *side)
+{
+    bool counts_images = json_is_true(json_object_get(side, "counts_images"));
+
+    (void)json_object_set(side, counts_images ? "keep.images" : "keep.newest",
+                          json_object_get(side, "newest"));
+}
+
+/* Use the keys of files. */
+static void refine_retention(const struct reading *reading)
+{
+    struct part *part = reading->part;
+
+    name_count(part->before);
+    name_count(part->after);
+    part_drop_member(part, "newest");
+    part_drop_member(part, "counts_images");
+    rename_member(part, "keeps_all", "keep.all");
+    rename_member(part, "versions", "keep.versions");
+    rename_member(part, "within_milliseconds", "keep.within_milliseconds");
+    rename_member(part, "pulled_milliseconds", "keep.pulled_milliseconds");
 }
 
 /* A remote is first marked, and goes after the last of its images. */
@@ -429,7 +454,7 @@ static const struct noun {
     [TABLE_SETTINGS] = {"replication", refine_replication},
     [TABLE_COLLECTION] = {"gc", refine_gc, .show = show_gc},
     [TABLE_READ_ONLY] = {"read-only"},
-    [TABLE_RETENTION_RULES] = {"retention"},
+    [TABLE_RETENTION_RULES] = {"retention", refine_retention},
     [TABLE_SCANNERS] = {"scanner"},
     [TABLE_EXCEPTIONS] = {"exception"},
     [TABLE_SETTING_OWNERS] = {"owner", refine_owner, .show = show_owner},

@@ -1,6 +1,7 @@
 """Several teams keep their settings in Git: what leads, auditors and an administrator's job can apply and prune."""
 import concurrent.futures
 import json
+import re
 import types
 
 import pytest
@@ -99,8 +100,108 @@ def test_everybody_sees_the_same_plan_and_it_spares_other_teams(company):
 
 
 def test_new_settings_of_a_lead_count_for_pruning(company):
-    assert plan(company, [robot("shop", "new")], "--prune", auth=company.shop, code=1) == [
+    assert plan(company, [robot("shop", "new")], "--prune", "--kind", "robot", auth=company.shop, code=1) == [
         ("add", "shop-new"), ("remove", "shop-ci")]
+
+
+def test_a_teams_file_without_owners_spares_the_other_teams(company):
+    said = company.run("apply", "--prune", files=documents("shop")[:2])
+    assert "--prune removes nothing" in said and "already match" in said
+    assert not plan(company, documents("pay"))
+
+
+def test_the_last_setting_of_a_kind_is_pruned(company):
+    company.run("webhook", "create", "by-hand", "--url", "http://127.0.0.1:9/", "--repositories", "dev/shop/**",
+                auth=company.shop)
+    company.run("apply", files=[{"kind": "retention", "name": "clusters", "repositories": ["dev/shop/**"], "keep": "all"}])
+    for login in (None, company.shop, company.auditor):
+        assert plan(company, documents("shop"), "--prune", auth=login, code=1) == [("remove", "by-hand")]
+        assert not plan(company, documents("shop"), "--prune", "--kind", "robot", auth=login)
+    assert "1 change made" in company.run("apply", "--prune", files=documents("shop"), auth=company.shop)
+    assert not plan(company, documents("shop"), "--prune")
+
+
+def test_a_lead_prunes_only_what_a_lead_may_delete(company):
+    team = {"owner": owner("shop")}
+    reserved = [robot("shop", "self") | team | {"grants": ["admin:" + owner("shop")]},
+                robot("shop", "nested") | team, {"kind": "group", "name": "shop-nested"} | team, rule("prod") | team]
+    company.run("apply", files=reserved + [robot("shop", "old") | team, {
+        "kind": "group", "name": "approvers", "members": ["shop-nested", "group:shop-nested"], "grants": ["approve:**"]}])
+    team_auditor = new_user(company.cluster, "reviewer", ["audit"], owner("shop"))
+    for login in (company.shop, team_auditor):
+        assert plan(company, documents("shop")[2:], "--prune", auth=login, code=1) == [("remove", "shop-old")]
+    said = company.run("apply", "--prune", files=documents("shop"), auth=company.shop)
+    assert "1 change made" in said and said.count("only an administrator") == len(reserved)
+    assert len(plan(company, documents("shop"), "--prune", code=1)) == len(reserved)
+
+
+def rule(stage, newest=3):
+    return {"kind": "retention", "name": "shop-" + stage, "repositories": [f"{stage}/shop/*"], "stages": [stage],
+            "keep": {"newest": newest}}
+
+
+def with_vote(company, team, **changes):
+    """Lets the team's lead vote on the pipeline. Returns the team's own documents, and the login of its job."""
+    files = documents(team)
+    files[-1]["changes"] = {"users": [f"group:{team}-leads"], "min": 1} | changes
+    company.run("apply", files=files)
+    job = company.cluster.call(1, f"/api/v1/robots/{team}-apply", "PUT", {
+        "person": "admin", "bindings": [{"actions": ["admin"], "repositories": owner(team)}]})
+    return files[2:], (team + "-apply", job.json()["key"])
+
+
+def test_a_revert_withdraws_the_callers_waiting_changes(company):
+    files, job = with_vote(company, "shop")
+    exception = {"kind": "exception", "name": "accepted", "vulnerability": "CVE-2026-1111",
+                 "repositories": "prod/shop/web", "until": "2099-01-01", "reason": "It is not reachable."}
+    proposed = files[:-1] + [files[-1] | {"changes": files[-1]["changes"] | {"expire": "24h"}}, exception, rule("prod")]
+    company.run("apply", "--prune", files=proposed, auth=job, code=3)
+    company.run("pipeline", "update", "shop", "--owner", owner("shop"), auth=job)
+    shown = company.run("pipeline", "show", "shop", "--pending", auth=company.shop)
+    assert "a new document" in shown and "+ retention shop-prod" in shown and "keep.newest: 3" in shown
+    assert "- owner" not in shown
+    assert "waits for a vote" not in company.run("config", "diff", "--prune", files=proposed, auth=company.auditor, code=1)
+    assert company.run("config", "diff", "--prune", files=files, auth=company.auditor, code=1).count("waits for a vote") == 3
+    assert company.run("apply", "--prune", files=files, auth=company.shop).count("by shop-apply that waits") == 3
+    assert "shop" not in company.run("config", "diff", "--prune", files=documents("pay"), auth=company.pay)
+    assert plan(company, files, auth=job, code=1) == [("withdraw", "shop")]
+    said = company.run("apply", "--prune", files=files, auth=job)
+    assert "3 changes made" in said and said.count("- pending_change: sha256:") == 3
+    expect(company.cluster.call(1, "/api/v1/pipelines/shop/change"), 404)
+    assert not plan(company, files, "--prune", auth=company.auditor)
+
+
+def test_a_leads_commands_show_only_their_settings(company):
+    with_vote(company, "shop")
+    said = company.run("exception", "create", "CVE-2026-1111", "--repositories", "prod/shop/web", "--until", "2099-01-01",
+                       "--reason", "It is not reachable.", auth=company.shop)
+    assert "+ exception" in said and "pipeline shop" not in said
+    assert "+ keep.newest: 3" in company.run("retention", "create", "builds", "--repositories", "dev/shop/*",
+                                             "--keep-newest", "3", auth=company.shop)
+
+
+def test_the_advice_retires_a_team_that_was_deleted_from_the_files(company):
+    def apply():
+        return company.run("apply", "--prune", "--kind", "all", files=without_pay)
+
+    with_vote(company, "pay")
+    without_pay = "---\n".join(text for text in company.run("config", "export").split("---\n") if "pay" not in text)
+    said = apply()
+    assert "group pay-leads is not in the files, but pipeline pay needs it" in said
+    assert "user pay-lead is not in the files, but pipeline pay needs it" in said
+    first, *others = re.findall(r"run: caisson (.*)", said)
+    assert first == "pipeline delete pay" and others
+    company.run(*first.split(), code=3)
+    company.run("pipeline", "approve", "pay", auth=company.pay)
+    for advice in others:
+        company.run(*advice.split())
+    assert "2 changes made" in apply() and "pay" not in company.run("config", "export")
+
+
+def test_a_voter_whom_the_vote_does_not_need_is_pruned(company):
+    with_vote(company, "pay", users=["pay-lead", "audrey"])
+    files = "---\n".join(text for text in company.run("config", "export").split("---\n") if "name: audrey" not in text)
+    assert plan(company, files, "--prune", code=1) == [("remove", "audrey")]
 
 
 def test_a_change_of_the_owner_alone(company):
@@ -113,7 +214,7 @@ def test_a_change_of_the_owner_alone(company):
     removed = [one | {"owner": ""} for one in documents("shop") if "owner" in one]
     company.run("apply", files=removed, auth=company.shop, code=2)
     assert "3 changes made" in company.run("apply", files=removed)
-    assert "shop-ci" not in company.run("config", "export", auth=company.shop)
+    assert "owner:" not in company.run("config", "export").split("name: shop-ci")[1].split("---")[0]
     assert "3 changes made" in company.run("apply", files=documents("shop"))
     assert not plan(company, documents("shop"), auth=company.shop) and revision() == first
 
@@ -122,8 +223,9 @@ def test_pruning_never_takes_the_callers_access(company):
     key = company.cluster.call(1, "/api/v1/robots/job", "PUT", {"person": "admin"}).json()["key"]
     admins = {"kind": "group", "name": "admins", "members": ["job"], "grants": ["admin:**"]}
     company.run("apply", files=[admins])
-    for files, loss in (([robot("shop", "other")], "your own account"),
-                        ([{"kind": "group", "name": "other"}], "a group that gives you admin")):
+    others = {"kind": "group", "name": "others", "grants": ["admin:**"]}
+    for files, loss in (([admins, robot("shop", "other")], "your own account"),
+                        ([others], "a group that gives you admin")):
         assert "would delete " + loss in company.run("apply", "--prune", files=files, auth=("job", key), code=4)
     company.run("apply", files=[admins | {"name": "platform"}])
     assert "- group admins" in company.run("apply", "--prune", files=[admins | {"name": "platform"}], auth=("job", key))
