@@ -1643,6 +1643,7 @@ paths:
               properties:
                 settings: {$ref: '#/components/schemas/Settings'}
                 prune: {type: boolean, description: "Also remove entries that are missing from these lists, if their owner occurs in the request. If a list is omitted, all its entries are kept"}
+                all_kinds: {type: boolean, description: 'With prune. For the owners in settings, also prune the kinds that have no list there'}
                 revision: {type: integer, description: "The value from an earlier response. With it, the changes are applied atomically. Without it, they are only shown"}
                 digest: {type: string, description: 'That of the plan. With it, the request succeeds if the changes are still the same, even if revision is outdated'}
                 remove: {type: object, description: 'By list, the names of settings to remove, as in {"groups": ["web"]}'}
@@ -1658,7 +1659,8 @@ paths:
                 properties:
                   revision: {type: integer}
                   digest: {type: string, description: Identifies the planned changes}
-                  leftovers: {type: array, items: {type: object, required: [kind, name]}, description: Settings that the request lacks and that prune cannot remove}
+                  leftovers: {type: array, items: {type: object, required: [kind, name]}, description: 'Settings that the request lacks and that prune cannot remove. Each may have reason, a sentence, or needed_by, a pipeline'}
+                  waiting: {type: array, items: {type: object, required: [kind, name, author, pipeline, revision]}, description: Changes by others that wait for a vote and differ from the request}
                   prunes_only: {type: array, items: {type: string}, description: 'If prune has spared settings, the owners that it covers. "" stands for the cluster'}
                   changes:
                     type: array
@@ -1668,7 +1670,7 @@ paths:
                       properties:
                         kind: {type: string, description: The list}
                         name: {type: string, description: Empty for the cluster-wide setting}
-                        action: {type: string, enum: [add, change, remove]}
+                        action: {type: string, enum: [add, change, remove, withdraw]}
                         before: {type: object, nullable: true, description: The fields that differ}
                         after: {type: object, nullable: true}
                   kept: {type: array, items: {type: object}, description: "The kind, name and deny of settings that keep deny rules which the request omits"}
@@ -2522,9 +2524,10 @@ paths:
     parameters: [{$ref: '#/components/parameters/user'}]
     get:
       summary: Get a user
+      description: Without audit or admin, you can read only your own account and your groups
       operationId: getUser
       tags: [Users and rights]
-      x-caisson-right: audit
+      x-caisson-right: login
       responses:
         '200':
           description: The user
@@ -2570,9 +2573,10 @@ paths:
   /api/v1/groups:
     get:
       summary: List groups
+      description: Without audit or admin, you can read only your own account and your groups
       operationId: listGroups
       tags: [Users and rights]
-      x-caisson-right: review
+      x-caisson-right: login
       parameters:
         - {name: n, in: query, description: "Maximum number of items. Without it, all are returned", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: after, in: query, description: Only names after this one, schema: {type: string}}
@@ -2592,9 +2596,10 @@ paths:
     parameters: [{name: group, in: path, required: true, schema: {type: string}}]
     get:
       summary: Get a group
+      description: Without audit or admin, you can read only your own account and your groups
       operationId: getGroup
       tags: [Users and rights]
-      x-caisson-right: review
+      x-caisson-right: login
       responses:
         '200': {description: The group, content: {application/json: {schema: {$ref: '#/components/schemas/Group'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -2915,9 +2920,10 @@ paths:
     parameters: [{name: subject, in: path, required: true, schema: {type: string}, description: 'A user or robot, group:NAME or anonymous'}]
     get:
       summary: List a subject's permissions, including those from its groups
+      description: Without audit or admin, you can read only your own account and your groups
       operationId: getSubject
       tags: [Users and rights]
-      x-caisson-right: review
+      x-caisson-right: login
       parameters:
         - {name: account, in: query, schema: {type: string}, description: "If set to any value, the response for a user or robot includes account"}
       responses:
@@ -3873,9 +3879,10 @@ paths:
     parameters: [{$ref: '#/components/parameters/robot'}]
     get:
       summary: Get a robot
+      description: Without audit or admin, you can read only your own account and your groups
       operationId: getRobot
       tags: [Users and rights]
-      x-caisson-right: review
+      x-caisson-right: login
       responses:
         '200':
           description: The robot
@@ -3942,6 +3949,7 @@ paths:
             schema:
               type: object
               properties:
+                person: {type: string, description: Also make this user responsible for the robot}
                 overlap: {type: string, description: "How long the old keys remain valid. Defaults to \"24h\", and \"0\" revokes them immediately"}
                 expires: {type: string, description: How long the new key is valid. Defaults to the lifetime of the previous key}
       responses:
@@ -4334,6 +4342,7 @@ paths:
                 properties:
                   is_release: {type: boolean, description: 'The images must enter through /api/v1/imports, not by a push'}
                   refusal: {type: string, nullable: true}
+                  needs_release: {type: boolean, description: 'The repository is in a promotion-only stage that still takes imports, and as_release was not set'}
                   needs_vote: {type: boolean}
                   allows_sparse: {type: boolean, description: The node accepts an index with missing platforms}
                   untagged_limit: {type: string, nullable: true, description: How long the repository keeps untagged images}
@@ -7266,6 +7275,7 @@ components:
       properties:
         name: {type: string}
         kind: {type: string, enum: [user, robot, trust, everybody]}
+        pull_only: {type: boolean, description: 'Present if no valid key of the robot can write, because their receivers no longer lead its team'}
         actions: {type: array, items: {type: string}, description: 'What the account can do there, after deny rules and the stage''s settings'}
         grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
         deny: {type: array, items: {$ref: '#/components/schemas/Grant'}}
