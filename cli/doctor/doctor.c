@@ -15,6 +15,7 @@
 #include "cli/doctor/findings.h"
 #include "cli/doctor/gc_waiting.h"
 #include "cli/doctor/holds.h"
+#include "cli/doctor/imports.h"
 #include "cli/doctor/issuers.h"
 #include "cli/doctor/jobs.h"
 #include "cli/doctor/keys.h"
@@ -242,6 +243,7 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
         {"/api/v1/holds", rollback_holds_find, .is_filtered = true},
         {"/api/v1/quotas?used=95", quotas_find, .is_filtered = true},
         {"/api/v1/overlaps", overlaps_find},
+        {IMPORT_COPIES_PATH, import_copies_find},
         {"/api/v1/withdrawn-tags", withdrawn_tags_find},
         {"/api/v1/access/shortfalls", shortfalls_report},
         {"/api/v1/pipelines", trusted_roots_find, .is_filtered = true},

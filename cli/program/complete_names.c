@@ -203,6 +203,22 @@ static void find_accounts(struct name_search *search, const char *list, const ch
                                               .data = &accounts}));
 }
 
+/* --- short lists ------------------------------------------------------------------------------ */
+
+/* key and about: the members of an item that have its name and its description. */
+static void find_listed(struct name_search *search, const char *list, const char *key,
+                        const char *about)
+{
+    json_t *answer = get(search, (struct cli_call){.path = CLI_PATH("/api/v1/%s", list)}), *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(answer, list), i, item)
+    {
+        offer(search, cli_text(item, key), cli_text(item, about));
+    }
+    json_decref(answer);
+}
+
 /* --- all of them ------------------------------------------------------------------------------ */
 
 void cli_names_find(struct name_search *search, unsigned kinds)
@@ -224,6 +240,12 @@ void cli_names_find(struct name_search *search, unsigned kinds)
         }
         if ((kinds & NAMES_GROUPS) != 0) {
             find_accounts(search, "groups", "");
+        }
+        if ((kinds & NAMES_WEBHOOKS) != 0) {
+            find_listed(search, "webhooks", "name", "format");
+        }
+        if ((kinds & NAMES_HOLDS) != 0) {
+            find_listed(search, "holds", "id", "kind");
         }
     }
     if ((kinds & NAMES_GROUP_SUBJECTS) != 0 && starts_with(search->typed, SUBJECT_GROUP)) {

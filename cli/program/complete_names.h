@@ -19,6 +19,8 @@ enum cli_names {
     NAMES_ROBOTS = 128,
     NAMES_GROUPS = 256,
     NAMES_GROUP_SUBJECTS = 512, /* "group:NAME". */
+    NAMES_WEBHOOKS = 1024,
+    NAMES_HOLDS = 2048,
 };
 
 struct name_search {

@@ -410,6 +410,21 @@ static bool start_due(struct repository_job *self, struct plan_tag *tags, size_t
     return has_started;
 }
 
+/* If the name takes no pushes, say that once, in place of the answer to each push. */
+static void blame_name(struct plan_repository *repository, struct plan_tag *images, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (images[i].state != PLAN_FAILED) {
+            continue;
+        }
+        free(images[i].why);
+        images[i].why = NULL;
+        if (repository->why == NULL) {
+            repository->why = memory_string(repository->refusal);
+        }
+    }
+}
+
 /* Called when no job of the repository runs. Frees it after the last step. */
 static void take_steps(struct repository_job *self)
 {
@@ -426,6 +441,10 @@ static void take_steps(struct repository_job *self)
     } while (has_started && atomic_fetch_sub(&self->n_running, 1) == 1);
     if (!has_started) {
         plan_images_finish(repository);
+        if (repository->refusal != NULL && repository->staging == NULL) {
+            blame_name(repository, repository->tags, repository->n_tags);
+            blame_name(repository, repository->untagged, repository->n_untagged);
+        }
         digest_set_release(&self->parts);
         free(self);
     }
@@ -443,6 +462,10 @@ static enum error ask_cluster(const struct copy_options *options,
         return error == ERROR_UNAVAILABLE || options->is_release ? error : OK;
     }
     repository->allows_sparse = verdict.allows_sparse;
+    repository->needs_release = verdict.needs_release;
+    if (verdict.refusal.text[0] != '\0') {
+        repository->refusal = memory_string(verdict.refusal.text);
+    }
     if (verdict.untagged_limit[0] != '\0') {
         repository->untagged_limit = memory_string(verdict.untagged_limit);
     }

@@ -9,6 +9,7 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "promotion/changes/import.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -346,7 +347,8 @@ static void print_text(const struct plan *plan, const char *source, const struct
     }
     if (counts->n_waiting > 0) {
         cli_line("Waiting for approval: %zu image%s. Afterwards, run the same command again: it "
-                 "removes the temporary copies.",
+                 "removes the temporary copies. If you give the import up, delete the repositories "
+                 "in " IMPORT_STAGING ".",
                  counts->n_waiting, cli_plural((int64_t)counts->n_waiting));
     }
     if (result->is_dry_run) {

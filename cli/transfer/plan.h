@@ -50,9 +50,10 @@ struct plan_repository {
     bool hides_untagged;  /* The source cannot list them. */
     bool allows_sparse;   /* The cluster takes an index that lacks platforms. */
     char *untagged_limit; /* After which the cluster deletes untagged images; NULL: it does not. */
+    char *refusal;        /* Why the cluster takes no image under this name now; otherwise NULL. */
+    bool needs_release;   /* --as-release would overcome that. */
     /* For a promotion-only stage (cli/transfer/release.h); otherwise NULL and false. */
     char *staging; /* The temporary repository. */
-    char *refusal; /* Why the stage takes nothing now. */
     bool needs_vote;
     bool is_waiting; /* Its images wait for approval, as why says. */
     char *why;       /* Why its images cannot be listed, or are not in the stage; otherwise NULL. */

@@ -23,15 +23,12 @@ enum error release_begin(struct plan_repository *repository, const struct target
 {
     char staging[NAME_MAX_SIZE + 1];
 
-    if (snprintf(staging, sizeof staging, "caisson-import/%s", repository->target) >=
+    if (snprintf(staging, sizeof staging, IMPORT_STAGING "%s", repository->target) >=
         (int)sizeof staging) {
         return fail(why, ERROR_INVALID, "its name is too long for --as-release");
     }
     repository->staging = memory_string(staging);
     repository->needs_vote = verdict->needs_vote;
-    if (verdict->refusal.text[0] != '\0') {
-        repository->refusal = memory_string(verdict->refusal.text);
-    }
     return OK;
 }
 
@@ -266,10 +263,13 @@ static void enter(const struct cli_client *client, struct target *target, struct
 
 void release_finish(const struct cli_client *client, struct target *target, struct plan *plan)
 {
+    bool needs_release = false;
+
     for (size_t i = 0; i < plan->n; i++) {
         struct plan_repository *repository = &plan->items[i];
 
         if (repository->staging == NULL) {
+            needs_release = needs_release || (repository->needs_release && repository->why != NULL);
             continue;
         }
         if (has_entering(repository)) {
@@ -279,6 +279,12 @@ void release_finish(const struct cli_client *client, struct target *target, stru
         if (repository->why == NULL && !lacks_tag(repository) && !target_pretends(target)) {
             remove_staging(client, repository->staging);
         }
+    }
+    if (needs_release) {
+        plan_remark(plan, NULL,
+                    "to import into promotion-only stages, add --as-release, and run the command "
+                    "as an administrator",
+                    false);
     }
 }
 

@@ -17,7 +17,7 @@ enum error release_begin(struct plan_repository *repository, const struct target
                          struct reason *why);
 /* Bring the staged images into their stages, and remove the temporary repositories. If the target
  * pretends, only ask whether that would succeed. Failures, and imports that wait for a vote, are
- * recorded in the plan. */
+ * recorded in the plan, and so is the advice for an import that lacked --as-release. */
 void release_finish(const struct cli_client *client, struct target *target, struct plan *plan);
 /* In place of that, after an error: record that no staged image has arrived. */
 void release_abandon(struct plan *plan);

@@ -16,6 +16,7 @@ static enum error read_verdict(struct bytes text, struct target_verdict *out, st
                     json_is_boolean(json_object_get(body, "is_release"));
 
     out->is_release = json_is_true(json_object_get(body, "is_release"));
+    out->needs_release = json_is_true(json_object_get(body, "needs_release"));
     out->needs_vote = json_is_true(json_object_get(body, "needs_vote"));
     out->allows_sparse = json_is_true(json_object_get(body, "allows_sparse"));
     snprintf(out->untagged_limit, sizeof out->untagged_limit, "%s",

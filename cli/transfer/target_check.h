@@ -20,6 +20,7 @@ struct target_question {
 
 struct target_verdict {
     bool is_release; /* The images cannot be pushed, but enter a stage (cli/transfer/release.h). */
+    bool needs_release; /* They could, but as_release was not set. */
     bool needs_vote, allows_sparse;
     char untagged_limit[DURATION_TEXT_MAX]; /* "": untagged images are kept forever. */
     struct reason refusal;                  /* "": it would take them. */

@@ -11,6 +11,7 @@
 #include "node/core/config.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/outbound_rules.h"
+#include "node/core/peers/url_place.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/dry_run.h"
@@ -282,6 +283,30 @@ static void warn_of_upstream(struct worker *worker, const json_t *remote, json_t
     }
 }
 
+/* A host name is judged only when it is resolved, for each request. */
+static void warn_of_receiver(struct worker *worker, struct bytes name, const json_t *webhook,
+                             json_t *warnings)
+{
+    const char *url = json_member_string(webhook, "url");
+    struct sockaddr_storage address;
+    struct outbound_rules rules;
+    struct url_place place;
+    char text[sizeof place.host + 16];
+    struct reason why;
+
+    if (url == NULL || !url_place_read(url, &place)) {
+        return;
+    }
+    snprintf(text, sizeof text, "%s:%u", place.host, place.port);
+    outbound_rules_webhooks(worker->self->config, worker->catalog, &rules);
+    rules.is_own = is_never_own;
+    if (address_parse(text, &address, &why) == OK &&
+        outbound_judge(&rules, (const struct sockaddr *)&address, &why) != OK) {
+        WARN(warnings, "warning: webhook " BYTES_FMT " cannot send to %s: %s", BYTES_ARG(name),
+             place.host, why.text);
+    }
+}
+
 /* --- any setting ------------------------------------------------------------------------------ */
 
 void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
@@ -322,6 +347,9 @@ void lint_for_dry_run(struct exchange *exchange, const struct pattern_scope *sco
                      setting, json_object_get(fields, "warnings"));
         if (strcmp(kind, "remotes") == 0) {
             warn_of_upstream(exchange_worker(exchange), setting,
+                             json_object_get(fields, "warnings"));
+        } else if (strcmp(kind, "webhooks") == 0) {
+            warn_of_receiver(exchange_worker(exchange), name, setting,
                              json_object_get(fields, "warnings"));
         }
         dry_run_add(exchange, fields);

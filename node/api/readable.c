@@ -7,16 +7,21 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/policy/policy.h"
 #include "promotion/policy/repository_map.h"
+#include "store/catalog/access/account_name.h"
+#include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/name_set.h"
 #include "store/catalog/stage_rules.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* --- content ---------------------------------------------------------------------------------- */
@@ -204,12 +209,54 @@ static bool stage_is_visible(struct settings_viewer *viewer, struct bytes patter
     return search.is_found || setting_is_visible(viewer, ACTIONS_ALL, pattern);
 }
 
+static void find_subjects(struct settings_viewer *viewer)
+{
+    struct names groups = {.n = 0};
+
+    viewer->subjects[0] = exchange_actor(viewer->exchange);
+    subject_groups(viewer->txn, viewer->subjects[0], &groups);
+    viewer->n_subjects = 1 + groups.n;
+    for (size_t i = 1; i < viewer->n_subjects && i < VIEWER_PATTERNS_MAX; i++) {
+        viewer->subjects[i] = names_at(&groups, i - 1);
+    }
+    free(groups.more);
+}
+
+/* False only if no string in the JSON ends with the name. JSON escapes nothing in a plain name. */
+static bool may_have_name(struct bytes json, struct bytes name)
+{
+    char end[ACCOUNT_NAME_PLAIN_MAX + 1];
+
+    if (!account_name_is_plain(name)) {
+        return true;
+    }
+    memcpy(end, name.data, name.size);
+    end[name.size] = '"';
+    return memmem(json.data, json.size, end, name.size + 1) != NULL;
+}
+
+/* A pipeline lists its voters or their groups by name, so those of other teams need no parsing. */
+static bool may_list_caller(struct settings_viewer *viewer, struct bytes document)
+{
+    if (viewer->n_subjects == 0) {
+        find_subjects(viewer);
+    }
+    for (size_t i = 0; i < viewer->n_subjects; i++) {
+        if (i == VIEWER_PATTERNS_MAX || may_have_name(document, viewer->subjects[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Voters need no grant. Those who approve or override promotions have one on the stage. */
-static bool is_voter(const struct settings_viewer *viewer, struct bytes name)
+static bool is_voter(struct settings_viewer *viewer, struct bytes name)
 {
     struct pipeline *pipeline = NULL;
+    struct policy_record record;
     bool is_voter =
-        policy_load(viewer->txn, name, &pipeline, NULL) == OK && pipeline->changes.min > 0 &&
+        policy_find(viewer->txn, name, &record) == OK && may_list_caller(viewer, record.document) &&
+        policy_parse(&record, &pipeline, NULL) == OK && pipeline->changes.min > 0 &&
         approvers_include(viewer->txn, &pipeline->changes, exchange_actor(viewer->exchange)) &&
         access_key_allows(&viewer->access, ACTION_APPROVE, BYTES_NONE);
 

@@ -37,6 +37,9 @@ struct settings_viewer {
     /* The patterns of the caller's grants. If there are more than fit, none is used. */
     struct bytes patterns[VIEWER_PATTERNS_MAX];
     size_t n_patterns;
+    /* The same for the names of the caller and its groups, which are found on first use. */
+    struct bytes subjects[VIEWER_PATTERNS_MAX];
+    size_t n_subjects;
 };
 
 void settings_viewer_init(struct settings_viewer *viewer, const struct exchange *exchange,

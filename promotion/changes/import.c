@@ -99,7 +99,7 @@ static bool had_tags(struct catalog_txn *txn, struct bytes repository)
 }
 
 /* The first promotion is recorded only from LEVEL_12 on, and only while the repository exists. */
-static enum error check_unpromoted(struct catalog_txn *txn, struct bytes target, struct reason *why)
+enum error import_check_unpromoted(struct catalog_txn *txn, struct bytes target, struct reason *why)
 {
     struct repository_record record;
     bool exists = catalog_repository(txn, target, &record) == OK;
@@ -142,7 +142,7 @@ static enum error check_target(struct import *import, struct reason *why)
                     "%.*s is not in a promotion-only stage: import into it without --as-release",
                     BYTES_ARG(import->request.target));
     }
-    error = check_unpromoted(import->context->txn, import->request.target, why);
+    error = import_check_unpromoted(import->context->txn, import->request.target, why);
     error = error != OK ? error
                         : policy_load(import->context->txn, rule.pipeline, &import->pipeline, why);
     if (error == OK) {

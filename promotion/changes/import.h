@@ -23,6 +23,10 @@ struct outcome;
 constexpr unsigned IMPORT_TAGS_MAX = 10000;
 constexpr unsigned IMPORT_UNTAGGED_MAX = 1000;
 
+/* `caisson image import` collects the images for the repository NAME under this prefix and NAME.
+ * Only that command and people delete them, since the other registry may have lost some since. */
+#define IMPORT_STAGING "caisson-import/"
+
 /* All members are borrowed. */
 struct import_request {
     struct bytes source; /* A repository of the cluster that holds the images. */
@@ -42,6 +46,10 @@ void command_stage_import(struct buffer *out, const struct command_id *id, struc
  * none if it would fail for another reason. Always release the result. */
 void import_find_unread(struct catalog_txn *txn, const struct import_request *request,
                         struct evidence_wanted *out);
+
+/* ERROR_EXISTS: this repository of a promotion-only stage takes no more imports. */
+enum error import_check_unpromoted(struct catalog_txn *txn, struct bytes target,
+                                   struct reason *why);
 
 struct import_image {
     char tag[TAG_MAX_SIZE + 1]; /* Empty: it has none. */

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "base/text/name.h"
+#include "promotion/changes/import.h"
 #include "promotion/changes/stage_rename.h"
 #include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/pipelines/policy_load.h"
@@ -10,6 +11,8 @@
 #include "promotion/receipts/receipt_warnings.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/matching.h"
 
 #include <string.h>
 
@@ -51,6 +54,27 @@ static void warn_of_order(struct catalog_txn *txn, const struct pipeline *pipeli
     pipeline_release(stored);
 }
 
+/* Once the pipeline is gone, no import goes through these repositories, or removes them. */
+static void warn_of_imports(struct catalog_txn *txn, struct bytes pipeline, json_t *list)
+{
+    struct bytes name, first = BYTES_NONE;
+    struct write_rule rule;
+    size_t n = 0;
+
+    REPOSITORY_FOR_EACH_MATCH (name, txn, BYTES_LITERAL(IMPORT_STAGING "**")) {
+        catalog_write_rule(txn, bytes_slice(name, strlen(IMPORT_STAGING), name.size), &rule);
+        if (bytes_equal(rule.pipeline, pipeline) && n++ == 0) {
+            first = name;
+        }
+    }
+    if (n > 0) {
+        json_array_append_new(
+            list, json_sprintf("the temporary copies of an import will stay in " BYTES_FMT
+                               "%s: remove them with caisson repository delete",
+                               BYTES_ARG(first), n > 1 ? " and other repositories" : ""));
+    }
+}
+
 static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct bytes document,
                              struct warnings *warnings)
 {
@@ -68,6 +92,8 @@ static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct 
     if (pipeline != NULL) {
         stage_rename_warn(txn, pipeline, warnings->list);
         warn_of_order(txn, pipeline, warnings->list);
+    } else {
+        warn_of_imports(txn, name, warnings->list);
     }
     pipeline_release(pipeline);
 }

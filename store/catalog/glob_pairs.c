@@ -14,49 +14,52 @@ static size_t wildcard_width(struct bytes text, size_t i)
                                                           : 1;
 }
 
-/* Mark the pairs of positions that a common name can reach from (i, j): a wildcard may end, or
- * match the other pattern's next character. */
-static void overlap_step(struct bytes a, struct bytes b, size_t i, size_t j, bool *reached)
+/* The pairs of positions in two patterns that a common name can reach. A step advances by at most
+ * the width of "**", so row i of the table is kept at i % OVERLAP_ROWS. */
+constexpr size_t OVERLAP_ROWS = 3;
+typedef bool overlap_row[NAME_MAX_SIZE + 1];
+
+/* Mark the pairs that can be reached from (i, j): a wildcard may end, or match the other pattern's
+ * next character. */
+static void overlap_step(struct bytes a, struct bytes b, size_t i, size_t j, overlap_row *reached)
 {
-    size_t columns = b.size + 1, wa = wildcard_width(a, i), wb = wildcard_width(b, j);
+    size_t wa = wildcard_width(a, i), wb = wildcard_width(b, j);
 
     if (wa > 0) {
-        reached[(i + wa) * columns + j] = true;
+        reached[(i + wa) % OVERLAP_ROWS][j] = true;
     }
     if (wb > 0) {
-        reached[i * columns + j + wb] = true;
+        reached[i % OVERLAP_ROWS][j + wb] = true;
     }
     if (wa > 0 && wb == 0 && j < b.size && (wa == 2 || b.data[j] != '/')) {
-        reached[i * columns + j + 1] = true;
+        reached[i % OVERLAP_ROWS][j + 1] = true;
     }
     if (wb > 0 && wa == 0 && i < a.size && (wb == 2 || a.data[i] != '/')) {
-        reached[(i + 1) * columns + j] = true;
+        reached[(i + 1) % OVERLAP_ROWS][j] = true;
     }
     if (wa == 0 && wb == 0 && i < a.size && j < b.size && a.data[i] == b.data[j]) {
-        reached[(i + 1) * columns + j + 1] = true;
+        reached[(i + 1) % OVERLAP_ROWS][j + 1] = true;
     }
 }
 
 bool repository_globs_overlap(struct bytes a, struct bytes b)
 {
-    static const size_t side = NAME_MAX_SIZE + 1;
-    bool reached[(NAME_MAX_SIZE + 1) * (NAME_MAX_SIZE + 1)];
-    size_t columns = b.size + 1, i, j;
+    overlap_row reached[OVERLAP_ROWS] = {{true}};
 
-    PRE(a.size < side && b.size < side);
+    PRE(a.size <= NAME_MAX_SIZE && b.size <= NAME_MAX_SIZE);
     if (!repository_globs_may_meet(a, b)) {
         return false;
     }
-    memset(reached, 0, (a.size + 1) * columns * sizeof *reached);
-    reached[0] = true;
-    for (i = 0; i <= a.size; i++) {
-        for (j = 0; j <= b.size; j++) {
-            if (reached[i * columns + j]) {
-                overlap_step(a, b, i, j, reached);
-            }
+    for (size_t i = 0; i <= a.size; i++) {
+        const bool *row = reached[i % OVERLAP_ROWS], *end = row + b.size + 1;
+
+        memset(reached[(i + OVERLAP_ROWS - 1) % OVERLAP_ROWS], 0, sizeof reached[0]);
+        /* Few pairs are reached, so search for them. */
+        for (const bool *at = row; (at = memchr(at, true, (size_t)(end - at))) != NULL; at++) {
+            overlap_step(a, b, i, (size_t)(at - row), reached);
         }
     }
-    return reached[a.size * columns + b.size];
+    return reached[a.size % OVERLAP_ROWS][b.size];
 }
 
 bool repository_glob_covers(struct bytes outer, struct bytes inner)

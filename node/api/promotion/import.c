@@ -23,11 +23,14 @@
 #include "promotion/changes/import.h"
 #include "promotion/lifecycle/commands.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/content/reserved_names.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
+#include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stage_rules.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -118,7 +121,7 @@ struct check {
     struct bytes repository;
     struct import_image *images;
     size_t n;
-    bool wants_release, is_release, needs_vote;
+    bool wants_release, is_release, needs_release, needs_vote;
     struct reason refusal; /* Empty: the cluster would take the images. */
 };
 
@@ -203,6 +206,63 @@ static void judge_pushes(struct check *check)
     }
 }
 
+/* A reserved name can be kept, if it gets a stage of its own. */
+static void refuse_reserved(struct check *check, const struct stage_rule *stage)
+{
+    struct bytes start = repository_glob_prefix(stage->pattern), folder = check->repository;
+    struct reason keep = {"add a promotion-only stage for it"};
+
+    if (start.size + 1 == stage->pattern.size) { /* Its only wildcard is a final '*'. */
+        while (folder.data[folder.size - 1] != '/') {
+            folder.size--;
+        }
+        reason_set(&keep,
+                   "apply a copy of that pipeline that has " BYTES_FMT
+                   "* in place of * in every stage",
+                   BYTES_ARG(bytes_slice(folder, start.size, folder.size)));
+    }
+    reason_set(&check->refusal,
+               "names below " BYTES_FMT " are reserved for the stage " BYTES_FMT
+               " of pipeline " BYTES_FMT ". To keep this name, %s, and import with --as-release. "
+               "Or choose another name with --map",
+               BYTES_ARG(stage->pattern), BYTES_ARG(stage->stage), BYTES_ARG(stage->pipeline),
+               keep.text);
+}
+
+/* If the name itself takes no pushes, say how to import it. The advice for a push is to promote,
+ * which would close the repository to imports. */
+static void judge_name(struct check *check, const struct write_rule *rule)
+{
+    struct catalog_txn *txn = check->call->txn;
+    struct stage_rule stage;
+    struct reason why;
+
+    if (name_is_reserved(txn, check->repository, &stage)) {
+        refuse_reserved(check, &stage);
+    } else if (rule->mode == WRITE_PROMOTION_ONLY && rule->stage.size > 0) {
+        check->needs_release = import_check_unpromoted(txn, check->repository, &why) == OK;
+        if (check->needs_release) {
+            reason_set(&why,
+                       "it is in the promotion-only stage " BYTES_FMT " of pipeline " BYTES_FMT,
+                       BYTES_ARG(rule->stage), BYTES_ARG(rule->pipeline));
+        }
+        check->refusal = why;
+    }
+}
+
+static void judge_plain(struct check *check, const struct write_rule *rule)
+{
+    struct api_call *call = check->call;
+    struct bytes name = check->repository;
+
+    check->repository = exchange_repository(call->exchange, name);
+    judge_pushes(check);
+    if ((check->n == 0 || check->refusal.text[0] != '\0') && bytes_equal(name, check->repository) &&
+        exchange_may_in(call->exchange, call->txn, ACTION_PULL | ACTIONS_UPLOAD, name)) {
+        judge_name(check, rule);
+    }
+}
+
 static void judge(struct check *check)
 {
     struct api_call *call = check->call;
@@ -218,8 +278,7 @@ static void judge(struct check *check)
     catalog_write_rule(call->txn, check->repository, &rule);
     check->is_release = check->wants_release && rule.mode == WRITE_PROMOTION_ONLY;
     if (!check->is_release) {
-        check->repository = exchange_repository(call->exchange, check->repository);
-        judge_pushes(check);
+        judge_plain(check, &rule);
     } else if (import_check(call->txn, check->repository, check->images, check->n,
                             agreed_time_ms(call->worker), &check->needs_vote, &why) != OK) {
         check->refusal = why;
@@ -236,7 +295,8 @@ static json_t *check_json(const struct check *check)
     char limit[DURATION_TEXT_MAX];
 
     duration_format(limit_ms, limit);
-    return json_pack("{s:b, s:o, s:b, s:b, s:s?}", "is_release", (int)check->is_release, "refusal",
+    return json_pack("{s:b, s:b, s:o, s:b, s:b, s:s?}", "is_release", (int)check->is_release,
+                     "needs_release", (int)check->needs_release, "refusal",
                      json_of_text_or_null(bytes_of_string(check->refusal.text)), "needs_vote",
                      (int)check->needs_vote, "allows_sparse",
                      (int)(call->worker->self->config->allow_sparse && !check->is_release),

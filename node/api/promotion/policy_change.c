@@ -193,6 +193,22 @@ static void add_warnings(const struct showing *showing, struct bytes document, j
     }
 }
 
+static void add_import(const struct showing *showing, const struct waiting_change *pending,
+                       json_t *object)
+{
+    json_t *view = import_view(showing->txn, pending->body, &pending->change.revision);
+    const char *source = json_member_string(view, "from");
+
+    if (bytes_starts_with(json_member_bytes(view, "from"), BYTES_LITERAL(IMPORT_STAGING))) {
+        json_object_set_new(
+            object, "warnings",
+            json_pack("[o]", json_sprintf("if this import is rejected or expires, remove its "
+                                          "temporary copies with caisson repository delete %s",
+                                          source)));
+    }
+    json_object_set_new(object, "after", view);
+}
+
 /* The document stays as it is. */
 static json_t *pending_change_json(const struct showing *showing,
                                    const struct waiting_change *pending)
@@ -207,8 +223,7 @@ static json_t *pending_change_json(const struct showing *showing,
                            json_pack("{s:o, s:{}, s:{}}", "subject",
                                      json_of_text(pending->change.subject), "before", "after"));
     if (pending->kind == COMMAND_STAGE_IMPORT) {
-        json_object_set_new(object, "after",
-                            import_view(showing->txn, pending->body, &pending->change.revision));
+        add_import(showing, pending, object);
     } else if (pending->kind == COMMAND_PIPELINE_DELETE) {
         json_object_set(object, "before", json_object_get(object, "document"));
         add_warnings(showing, BYTES_NONE, object);

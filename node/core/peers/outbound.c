@@ -225,7 +225,8 @@ enum error outbound_judge(const struct outbound_rules *rules, const struct socka
     return is_listed(rules, address) || address_is_public(address)
                ? OK
                : fail(why, ERROR_DENIED,
-                      "its address is not public: to allow it, add it to %s on every node",
+                      "its address is not public: an administrator can allow it with %s on every "
+                      "node",
                       rules->setting);
 }
 

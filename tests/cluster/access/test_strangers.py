@@ -8,6 +8,7 @@ import caisson
 import command
 import versions
 from accounts import grant, new_key, new_user
+from api import API, change
 from metrics_format import parse_metrics
 from openapi import PLACES, fill, operations
 from pipelines import put_pipeline, two_stages
@@ -183,6 +184,18 @@ def test_voters_and_auditors_need_no_grant_in_the_pipeline(busy):
     for owner in (busy.voter, busy.boss):
         key = new_key(busy.cluster, owner, "narrow", 1, limits=[{"repositories": "elsewhere", "actions": ["pull"]}])
         assert pipelines_of(busy.cluster, (key["username"], key["password"])) == []
+
+
+@pytest.mark.parametrize("depth, others", [(1, 0), (2, 0), (1, 40)])
+def test_a_group_makes_a_voter_who_sees_the_pipeline(fresh_cluster, depth, others):
+    cluster = fresh_cluster(nodes=1)
+    voter, stranger = new_user(cluster, "ann", []), new_user(cluster, "voters", [])
+    groups = {f"other{i}": "ann" for i in range(others)} | (
+        {"voters": "ann"} if depth == 1 else {"inner": "ann", "voters": "group:inner"})
+    for name, member in groups.items():
+        change(cluster, "PUT", f"{API}/groups/{name}", {"members": [member]})
+    put_pipeline(cluster, two_stages("shop", []) | {"changes": {"users": ["group:voters"], "min": 1}})
+    assert (pipelines_of(cluster, voter), pipelines_of(cluster, stranger)) == (["shop"], [])
 
 
 # --- totals and metrics ---------------------------------------------------------------------------

@@ -1,10 +1,14 @@
 """A migration keeps names and digests, can be repeated, and has a dry run that fails where it would."""
 import itertools
 import json
+import re
+import subprocess
 
 import pytest
 
+import caisson
 import command
+from accounts import new_user
 from api import put_json
 from docker_registry import PROGRAM, DockerRegistry
 from importing import check_content, digest, import_json, referrers, tags
@@ -114,6 +118,67 @@ def test_a_pipeline_may_be_created_between_two_imports(cluster, old):
     assert leading(cluster, team) == {"web": release} and digest(cluster, f"{team}/web", "pr-17") is not None
 
 
+def test_an_import_without_as_release_names_that_option_once(cluster, old, team):
+    for name, tag in itertools.product(("web", "api"), ("1.0.0", "1.1.0")):
+        old.push(f"{team}/{name}", tag, [f"{name} {tag}".encode()])
+    for more in (["--dry-run"], []):
+        said = command.run(cluster, "image", "import", old.url, *more, code=1)
+        assert (said.count("--as-release"), said.count("left out: ")) == (1, 2) and "caisson promote" not in said, said
+    both(cluster, old, "--as-release")
+    assert "--as-release" not in command.run(cluster, "image", "import", old.url)
+
+    cluster.push_image(1, f"{team}/dev/web", "1.2.0", team)
+    command.run(cluster, "promote", f"{team}/dev/web:1.2.0", "--wait", "30s")
+    old.push(f"{team}/web", "1.3.0", [b"too late"])
+    said = command.run(cluster, "image", "import", old.url, code=1)
+    assert "first promotion" in said and "--as-release" not in said, said
+
+
+def check_nested_release(cluster, old, team, owner, dev):
+    """The old names are closed to pushes, and the team's lead releases to them."""
+    both(cluster, old, "--as-release")
+    lead = new_user(cluster, f"lead-{team}", ["admin"], owner)
+    for name in ("web", "tools/lint", "tools/go/vet"):
+        prod = f"{team}/{name}"
+        assert tags(cluster, prod) == old.repository(prod).tags
+        assert cluster.call(1, f"/v2/{prod}/blobs/uploads/", "POST", auth=lead).status == 403
+        built = cluster.push_image(1, f"{dev}/{name}", "2.0.0", prod, lead)
+        command.run(cluster, "promote", f"{dev}/{name}:2.0.0", "--wait", "30s", auth=lead)
+        assert digest(cluster, prod, "2.0.0") == built
+
+
+@pytest.fixture
+def nested(old):
+    team = f"nest{next(numbers)}x"
+    for name in ("web", "tools/lint", "tools/go/vet"):
+        for tag in ("1.0.0", "1.1.0"):
+            old.push(f"{team}/{name}", tag, [f"{name} {tag}".encode()])
+    return team
+
+
+def test_the_advice_for_a_nested_name_keeps_it(cluster, old, nested):
+    document = pipeline(nested, owner=f"{nested}/**")
+    apply(cluster, document)
+    for more in (["--dry-run"], []):
+        said = command.run(cluster, "image", "import", old.url, "--as-release", *more, code=1)
+        advised = re.findall(r"a copy of that pipeline that has (\S+) in place of \*", said)
+        assert sorted(advised) == ["tools/*", "tools/go/*"], said
+    for i, pattern in enumerate(advised):
+        stages = [one | {"repositories": one["repositories"].replace("*", pattern)} for one in document["stages"]]
+        apply(cluster, document | {"name": f"{nested}-{i}", "stages": stages})
+    check_nested_release(cluster, old, nested, f"{nested}/**", f"{nested}/dev")
+
+
+def test_one_pipeline_keeps_names_of_any_depth(cluster, old, nested):
+    owner = f"{nested}*/**"
+    apply(cluster, {"kind": "pipeline", "name": nested, "owner": owner, "stages": [
+        {"name": "dev", "repositories": f"{nested}-dev/**"}, {"name": "prod", "repositories": f"{nested}/**"}]})
+    check_nested_release(cluster, old, nested, owner, f"{nested}-dev")
+    command.run(cluster, "group", "create", nested, "--grant", f"pull:{nested}/**", "--grant", f"push:{nested}-dev/**",
+                auth=new_user(cluster, f"other-lead-{nested}", ["admin"], owner))
+    assert len(leading(cluster, nested)) == 3
+
+
 def test_attachments_that_come_later_arrive(cluster, old, team):
     web = f"{team}/web"
     index, platforms = old.push_index(web, "1.0.0", {"linux/amd64": [b"1"]})
@@ -149,6 +214,37 @@ def test_each_import_needs_the_vote_and_keeps_what_waited(cluster, old, team, tm
     assert digest(cluster, web, pinned) is None
     command.run(cluster, "pipeline", "approve", team, auth=voter)
     check_content(cluster, web, pinned)
+
+
+def test_temporary_copies_that_stay_are_named(fresh_cluster, old):
+    cluster, remove = fresh_cluster(nodes=1), "caisson repository delete caisson-import/shop/web"
+    voter = new_approver(cluster, "voter", "none")
+
+    def run(*arguments, **more):
+        return command.run(cluster, *arguments, node=1, **more)
+
+    def notes():
+        done = subprocess.run([caisson.BINARY, "doctor", "-o", "json"], env=command.environment(cluster, node=1),
+                              capture_output=True, timeout=60, check=False)
+        return [one for one in json.loads(done.stdout)["findings"] if one["about"] == "import"]
+
+    run("apply", "-f", "-", stdin=json.dumps(pipeline("shop", changes={"users": [voter[0]], "min": 1})))
+    old.push("shop/web", "1.0.0", [b"one"])
+    assert "caisson-import/" in run("image", "import", old.url, "--as-release", code=3)
+    assert remove in run("pipeline", "reject", "shop", auth=voter)
+    [note] = notes()
+    assert note["is_note"] and note["level"] == "good" and note["fix"].endswith(remove)
+
+    run("image", "import", old.url, "--as-release", code=3)
+    assert "will stay in caisson-import/shop/web" in run("pipeline", "delete", "shop", "--dry-run")
+    run("pipeline", "delete", "shop", code=3)
+    said = run("pipeline", "show", "shop", "--pending", auth=voter)
+    assert "will stay in caisson-import/shop/web" in said
+    deletion = re.search(r"deletion of pipeline shop, revision (\S+)", said)[1]
+    assert "will stay in" in run("pipeline", "approve", "shop", "--revision", deletion, auth=voter)
+    assert notes()
+    run(*remove.split()[1:])
+    assert not notes()
 
 
 def test_a_dry_run_meets_holds_and_the_rules_for_tags(cluster, old, team):

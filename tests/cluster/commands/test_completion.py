@@ -93,6 +93,16 @@ def test_only_what_fits_and_may_be_seen_is_offered(node, tmp_path):
     assert names(admin, "user", "show", *as_ann, "ant") == []
 
 
+def test_webhooks_and_holds_are_offered(node):
+    admin = command.environment(node, node=1)
+    change(node, "PUT", f"{API}/webhooks/chat", {"url": "https://receiver.invalid", "paused": True})
+    assert names(admin, "webhook", "test", "c") == ["chat"] and names(admin, "webhook", "create", "c") == []
+    command.run(node, "stage", "freeze", "prod", "--pipeline", "pay", "--reason", "holidays", node=1)
+    [hold] = names(admin, "hold", "delete", "")
+    command.run(node, "hold", "delete", hold, node=1)
+    assert names(admin, "hold", "show", "") == []
+
+
 def test_it_never_asks_for_a_password(node):
     environment = command.environment(node, node=1)
     del environment["CAISSON_PASSWORD"]

@@ -68,6 +68,10 @@ CASES = {
         "pulls from http://127.0.0.1:9 will fail: its address is not public",
         {"kind": "remote", "name": "near", "upstream": "https://registry.invalid"}, {"upstream": "http://127.0.0.1:9"},
         "remote update near --upstream http://127.0.0.1:9"),
+    "a receiver that is not allowed": Case(
+        "webhook hook cannot send to 127.0.0.1: its address is not public: an administrator can allow it",
+        {"kind": "webhook", "name": "hook", "url": "https://receiver.invalid", "paused": True},
+        {"url": "http://127.0.0.1:9"}, "webhook update hook --url http://127.0.0.1:9"),
     "months of a remote": Case(
         "unused: 6m means 6 minutes", {"kind": "remote", "name": "far", "upstream": "https://far.invalid",
                                        "keep": {"unused": "30d"}}, {"keep": {"unused": "6m"}},

@@ -311,6 +311,22 @@ static void test_webhooks__are_bad_once_they_fail_for_long(void **)
     }
 }
 
+static void test_webhooks__of_a_team_are_no_fault_of_the_cluster(void **)
+{
+    struct findings *found = find("{\"webhooks\": [{\"name\": \"fine\", \"owner\": \"shop/**\"}, "
+                                  "{\"name\": \"argo\", \"owner\": \"pay/**\", \"state\": "
+                                  "{\"condition\": \"failing\", \"failing_since\": " LONG_AGO
+                                  "}}]}",
+                                  webhooks_find);
+
+    assert_null(findings_worst(found));
+    assert_int_equal(found->n, 1);
+    assert_true(found->list[0].is_note);
+    assert_non_null(strstr(found->list[0].what, "argo of the team pay/** has failed"));
+    assert_non_null(strstr(found->list[0].fix, "caisson webhook test argo"));
+    free(found);
+}
+
 static void test_member_tls__one_common_host_is_enough(void **)
 {
     static const struct {
@@ -361,6 +377,7 @@ int main(void)
         cmocka_unit_test(test_others__what_does_not_answer_is_named),
         cmocka_unit_test(test_member_tls__one_common_host_is_enough),
         cmocka_unit_test(test_webhooks__are_bad_once_they_fail_for_long),
+        cmocka_unit_test(test_webhooks__of_a_team_are_no_fault_of_the_cluster),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
