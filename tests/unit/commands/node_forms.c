@@ -126,7 +126,8 @@ static const char explicit[] =
     " mirror.tags.deny mirror.platforms webhook.events webhook.repositories"
     " pipeline.groups pipeline.stages.gates pipeline.stages.rollback.gates"
     " pipeline.stages.sync.gates *.annotations *.conditions *.deny_packages *.max *.max_fixable"
-    " *.max_unfixable ";
+    " *.max_unfixable robot.owner group.owner pipeline.owner retention.owner exception.owner"
+    " webhook.owner ";
 /* These accept "". */
 static const char patterns[] =
     " *.ref *.builder_ids *.build_types *.source_uri *.verifier_ids *.resource_uri ";
