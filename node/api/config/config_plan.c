@@ -425,12 +425,12 @@ static void spare(struct planning *planning, struct bytes owner)
     }
 }
 
-/* Does the request prune the settings of this kind that have an owner, or those that have none? */
+/* Does the request prune this kind? has_all_kinds: prune_scope_has_all_kinds() of the owner. */
 static bool prunes_kind(const struct config_request *request, const struct setting_handler *handler,
-                        bool has_owner)
+                        bool has_all_kinds)
 {
     return request->prunes && (json_object_get(request->settings, handler->kind->list) != NULL ||
-                               (request->prunes_all_kinds && has_owner));
+                               (request->prunes_all_kinds && has_all_kinds));
 }
 
 /* Returns the new entry, which is borrowed. Pipelines come first, because they must be deleted
@@ -454,7 +454,8 @@ static enum error prune_object(struct planning *planning, struct bytes name, jso
     enum prune_verdict verdict = prune_judge(&planning->scope, handler, setting.owner);
     struct reason why;
 
-    if (!prunes_kind(planning->request, handler, setting.owner.size > 0)) {
+    if (!prunes_kind(planning->request, handler,
+                     prune_scope_has_all_kinds(&planning->scope, setting.owner))) {
         return OK;
     }
     if (verdict == PRUNE_REMOVE) {
@@ -622,7 +623,8 @@ static bool is_unwanted(const struct planning *planning, const struct setting_pr
     return owned_exists(planning->txn, handler->owned, proposal->name)
                ? setting_find(handler->kind, json_object_get(planning->all, handler->kind->list),
                               proposal->name, NULL) != NULL
-               : prunes_kind(planning->request, handler, proposal->owner.size > 0) &&
+               : prunes_kind(planning->request, handler,
+                             prune_scope_has_all_kinds(&planning->scope, proposal->owner)) &&
                      prune_scope_has(&planning->scope, proposal->owner);
 }
 

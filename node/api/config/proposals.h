@@ -15,7 +15,7 @@ struct setting_handler;
 /* It is valid during the visit. */
 struct setting_proposal {
     const struct setting_handler *handler;
-    struct bytes name, owner; /* Of the setting, which need not exist yet. */
+    struct bytes name, owner; /* The setting need not exist yet. */
     struct bytes author;
     struct bytes pipeline; /* One that votes on it. */
     struct digest revision;

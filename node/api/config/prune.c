@@ -99,7 +99,14 @@ void prune_scope_make(struct prune_scope *scope, const struct config_rights *rig
         survey_kind(&survey, setting_handlers[i], settings);
         survey_kind(&survey, setting_handlers[i], skipped);
     }
-    *scope = (struct prune_scope){.owners = json_object()};
+    *scope = (struct prune_scope){.owners = json_object(), .partial = json_object()};
+    json_object_foreach(survey.pipeline_owners, owner, value)
+    {
+        if (json_object_size(survey.pipeline_owners) > 1 &&
+            json_object_get(survey.owners, owner) == NULL) {
+            json_object_set(scope->partial, owner, value);
+        }
+    }
     if (survey.has_administrator && config_rights_manage(rights, BYTES_NONE)) {
         scope->compares_teams = json_object_size(survey.owners) > 0;
         scope->compares_pipelines = json_object_size(survey.pipeline_owners) > 0;
@@ -123,12 +130,18 @@ void prune_scope_make(struct prune_scope *scope, const struct config_rights *rig
 void prune_scope_release(struct prune_scope *scope)
 {
     json_decref(scope->owners);
+    json_decref(scope->partial);
     *scope = (struct prune_scope){};
 }
 
 bool prune_scope_has(const struct prune_scope *scope, struct bytes owner)
 {
     return has_key(scope->owners, owner);
+}
+
+bool prune_scope_has_all_kinds(const struct prune_scope *scope, struct bytes owner)
+{
+    return owner.size > 0 && !has_key(scope->partial, owner);
 }
 
 enum prune_verdict prune_judge(const struct prune_scope *scope,

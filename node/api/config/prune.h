@@ -13,7 +13,8 @@
  * leads. Those of the other teams have no owner either, and must stay. So once the files or the
  * cluster have any owner, "no owner" only counts in the cluster's files, which have a user or a
  * group with admin on the cluster. There, a pipeline's owner does not count, because
- * administrators create the pipelines of teams that keep their other settings elsewhere. */
+ * administrators create the pipelines of teams that keep their other settings elsewhere. For
+ * the same reason, files with the pipelines of several teams are not all that these teams have. */
 
 struct catalog_txn;
 struct config_rights;
@@ -23,6 +24,7 @@ struct setting_handler;
 struct prune_scope {
     json_t *owners; /* As keys. "" is the cluster. */
     /* Private. */
+    json_t *partial; /* As keys: owners whose other kinds are presumably elsewhere. */
     bool compares_teams, compares_pipelines;
 };
 
@@ -38,6 +40,8 @@ void prune_scope_make(struct prune_scope *scope, const struct config_rights *rig
                       const json_t *settings, const json_t *skipped);
 void prune_scope_release(struct prune_scope *scope);
 bool prune_scope_has(const struct prune_scope *scope, struct bytes owner);
+/* Do the files speak for all kinds of this owner's settings, if for any? False for the cluster. */
+bool prune_scope_has_all_kinds(const struct prune_scope *scope, struct bytes owner);
 /* For a stored setting that the files lack. */
 enum prune_verdict prune_judge(const struct prune_scope *scope,
                                const struct setting_handler *handler, struct bytes owner);

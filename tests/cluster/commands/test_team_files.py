@@ -121,6 +121,11 @@ def test_the_last_setting_of_a_kind_is_pruned(company):
     assert not plan(company, documents("shop"), "--prune")
 
 
+def test_a_folder_of_pipelines_spares_the_other_settings_of_their_teams(company):
+    assert not plan(company, [documents(team)[-1] for team in ("shop", "pay")], "--prune")
+    assert len(plan(company, documents("shop")[-1:], "--prune", code=1)) == 2
+
+
 def test_a_lead_prunes_only_what_a_lead_may_delete(company):
     team = {"owner": owner("shop")}
     reserved = [robot("shop", "self") | team | {"grants": ["admin:" + owner("shop")]},
