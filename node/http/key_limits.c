@@ -34,6 +34,7 @@ static const struct need needs[] = {
     {"/api/v1/exports", HTTP_POST_, ACTIONS_ALL},
     {"/api/v1/holds", HTTP_POST_, ACTIONS_ALL},
     {"/api/v1/holds/{id}", HTTP_DELETE_, ACTIONS_ALL},
+    {"/api/v1/imports/check", HTTP_POST_, ACTIONS_ALL},
     {"/api/v1/lease-syncs", HTTP_POST_, ACTION_LEASE},
     {"/api/v1/leases", HTTP_PUT_ | HTTP_DELETE_, ACTIONS_ALL},
     {"/api/v1/pipelines/{pipeline}/change", HTTP_POST_, ACTION_APPROVE, true},

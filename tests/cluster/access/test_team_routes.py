@@ -152,7 +152,7 @@ def test_the_cluster_s_auditor_reviews_people(company):
     assert company.call("GET", "access/explain?user=lead&action=pull&repository=dev/shop/web", who="auditor")["allowed"]
     new_key(company.cluster, company.logins["developer"], "laptop", 1)
     assert "laptop" in json.dumps(company.call("GET", "access/keys?user=developer", who="auditor"))
-    for path in ("access/subjects/developer", "access/explain?user=developer&action=pull&repository=dev/shop/web"):
+    for path in ("access/subjects/developer", f"access/explain?user=developer&action=pull&repository=dev/{MARK}/web"):
         assert company.ask("lead", "GET", path).status == 403
 
 

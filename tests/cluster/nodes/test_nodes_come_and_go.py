@@ -151,7 +151,7 @@ def test_users_made_at_one_node_log_in_at_the_next(cluster):
     assert cluster.push_image(2, "team/app", "one", "u", auth=login)
     start = cluster.call(3, "/v2/other/app/blobs/uploads/", "POST", b"", auth=login)
     assert start.status == 403, start
-    assert cluster.call(2, f"/api/v1/users/{name}", auth=login).status == 403
+    assert cluster.call(2, "/api/v1/users", auth=login).status == 403
     changed = cluster.call(2, f"/api/v1/users/{name}/password", "PUT",
                            {"password": "battery staple"}, auth=login)
     assert changed.status == 204, changed

@@ -33,7 +33,7 @@ static const struct expected {
     {PUT, "/api/v1/users/{user}/password-hash", ACCESS_ADMIN},
     /* Keys that are logins. */
     {GET, "/api/v1/robots", ACCESS_REVIEW},
-    {GET, "/api/v1/robots/{robot}", ACCESS_REVIEW},
+    {GET, "/api/v1/robots/{robot}", ACCESS_LOGIN}, /* Itself, or as a reviewer. */
     {PUT | PATCH | DELETE, "/api/v1/robots/{robot}", ACCESS_OWNER},
     {POST, "/api/v1/robots/{robot}/keys", ACCESS_OWNER},
     /* Keys of people, and sessions of pages: everybody's own. */
@@ -177,13 +177,13 @@ static const struct expected {
     {GET, "/api/v1/signing-key/receipts", ACCESS_ADMIN},
     {PUT | DELETE, "/api/v1/signing-keys/{cluster}", ACCESS_ADMIN},
     {GET, "/api/v1/users", ACCESS_AUDIT},
-    {GET, "/api/v1/users/{user}", ACCESS_AUDIT},
+    {GET, "/api/v1/users/{user}", ACCESS_LOGIN}, /* Itself, or as an auditor. */
     {PUT | DELETE, "/api/v1/users/{user}", ACCESS_ADMIN},
     {PUT, "/api/v1/users/{user}/password", ACCESS_LOGIN},
-    {GET, "/api/v1/groups", ACCESS_REVIEW},
-    {GET, "/api/v1/groups/{group}", ACCESS_REVIEW},
+    {GET, "/api/v1/groups", ACCESS_LOGIN}, /* Members see their own. */
+    {GET, "/api/v1/groups/{group}", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/groups/{group}", ACCESS_OWNER},
-    {GET, "/api/v1/access/subjects/{subject}", ACCESS_REVIEW},
+    {GET, "/api/v1/access/subjects/{subject}", ACCESS_LOGIN},
     {POST, "/api/v1/access/subjects/{subject}", ACCESS_OWNER},
     /* On the next route, only administrators may ask about other users. */
     {GET, "/api/v1/access/explain", ACCESS_LOGIN},

@@ -92,7 +92,7 @@ static void add_directory(struct catalog_fixture *fixture)
 
 static void test_leads__manage_the_settings_of_their_team(void **state)
 {
-    DOES("ann", "group devs pull:" WEB "+push:dev/web/**+audit:" WEB " dave+group:pay-devs");
+    DOES("ann", "group devs pull:" WEB "+push:dev/web/**+audit:" WEB " dave+group:web-leads");
     DOES("ann", "robot ci push:dev/web/*;webhook chat dev/web/a+" WEB ";retention old dev/web/**");
     assert_owner(state, OWNED_GROUP, "devs", WEB);
     assert_owner(state, OWNED_ROBOT, "ci", WEB);
@@ -364,7 +364,9 @@ static void test_owners__keep_other_teams_out_of_a_pipeline(void **state)
     IS_DENIED("root", "pipeline qa sam " REPORTER("pay-ci") " @" WEB, "another owner");
     IS_DENIED("root", "pipeline web group:pay-devs", "another owner");
     IS_DENIED("ann", "pipeline web sam " REPORTER("pay-ci"), "another owner");
-    DOES("ann", "group inner - group:pay-devs;group outer - group:inner");
+    IS_DENIED("ann", "group inner - group:pay-devs", "you may not read");
+    DOES("root", "group inner - group:pay-devs @" WEB);
+    DOES("ann", "group outer - group:inner");
     IS_DENIED("ann", "pipeline web group:outer", "contains such a group");
     IS_DENIED("root", "own group security @" PAY, "another owner");
     DOES("root", "pipeline qa group:pay-devs " REPORTER("pay-ci") " @" PAY);
