@@ -158,8 +158,8 @@ static void note_kept(const json_t *plan)
     {
         const struct form_kind *kind = form_kind_find(cli_text(kept, "kind"));
 
-        cli_note("%s %s keeps deny rules that the files omit: add them there, or write `deny: []` "
-                 "to remove them",
+        cli_note("%s %s keeps deny rules that the files omit: an administrator of the cluster can "
+                 "add them there, or write `deny: []` to remove them",
                  kind != NULL ? kind->noun : cli_text(kept, "kind"), cli_text(kept, "name"));
     }
 }

@@ -160,7 +160,7 @@ def test_the_server_knows_every_key_of_the_schema(node, schema):
         allowed = set(answer.error()[1].partition("allowed here: ")[2].split(", "))
         allowed |= {"owner"} if kind == "pipeline" else set()  # It is stored beside the document, which is parsed here.
         renamed = {"bindings", "pipeline", "link", "retention", "repositories", *["url"] * (kind == "bucket")}
-        shown = {"remote", "mirror", "state", "author", "changed", "by", "removes", "unranked", "force"}
+        shown = {"remote", "mirror", "state", "standing", "author", "changed", "by", "removes", "unranked", "force"}
         ours = {name for name in case["then"]["properties"] if not name.endswith("_file")} - {"kind", "name", "grants"}
         assert allowed - renamed - shown - {"name"} == ours - renamed - shown, kind
 
