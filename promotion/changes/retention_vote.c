@@ -162,11 +162,10 @@ static bool check_owner(const struct command_context *context, struct pending_ch
 {
     struct retention_rule before;
     bool exists = catalog_retention_rule(context->txn, change->name, &before) == OK;
-    const struct setting_change setting = {
-        OWNED_RETENTION, change->name,
-        exists ? &(struct setting_reach){.patterns = before.repositories} : NULL,
-        change->is_deletion ? NULL
-                            : &(struct setting_reach){.patterns = change->rule.repositories}};
+    const struct setting_reach old = {.patterns = exists ? before.repositories : BYTES_NONE};
+    const struct setting_reach new = {.patterns = change->rule.repositories};
+    const struct setting_change setting = {OWNED_RETENTION, change->name, exists ? &old : NULL,
+                                           change->is_deletion ? NULL : &new};
 
     return pending_change_check(context, pending, &setting, outcome) &&
            (!context->is_delegated || check_stages(context->txn, &change->rule, outcome));

@@ -223,6 +223,12 @@ static void add_url(struct scan_builder *builder, const char *text)
     }
 }
 
+/* Rounded to the nearest; 0: it is no score. */
+static uint8_t tenths_of(double score)
+{
+    return score > 0 && score <= 10 ? (uint8_t)(((unsigned)(score * 20) + 1) / 2) : 0;
+}
+
 /* Adds the IDs, which must be the first texts of the mention. Returns the name that tells the
  * finding from others of its package, in capitals. The caller frees it. */
 static char *add_ids(struct scan_builder *builder, const struct reported_finding *finding)
@@ -265,7 +271,7 @@ void scan_builder_add(struct scan_builder *builder, const struct reported_packag
     mention->package = key;
     mention->severity = (uint8_t)finding->severity;
     mention->tenths =
-        finding->score > 0 && finding->score <= 10 ? (uint8_t)(finding->score * 10 + 0.5) : 0;
+        tenths_of(finding->score);
     mention->is_fixable = finding->is_fixable;
     free(name);
     if (builder->error == OK && builder->findings.n > SCAN_FINDINGS_MAX) {

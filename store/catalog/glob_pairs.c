@@ -55,7 +55,7 @@ bool repository_globs_overlap(struct bytes a, struct bytes b)
 
         memset(reached[(i + OVERLAP_ROWS - 1) % OVERLAP_ROWS], 0, sizeof reached[0]);
         /* Few pairs are reached, so search for them. */
-        for (const bool *at = row; (at = memchr(at, true, (size_t)(end - at))) != NULL; at++) {
+        for (const bool *at = row; (at = memchr(at, 1, (size_t)(end - at))) != NULL; at++) {
             overlap_step(a, b, i, (size_t)(at - row), reached);
         }
     }

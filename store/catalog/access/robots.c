@@ -17,7 +17,6 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
-#include "store/catalog/config/bundle.h"
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/replay.h"
@@ -445,7 +444,6 @@ static bool give_person(const struct command_context *context, struct bytes robo
     if (!bytes_equal(user.person, person) || account_lacks_person(context->txn, &user)) {
         unpack_start(&in, buffer_view(&body));
         apply_user_put(context, &in, outcome);
-        settings_see_command(context, COMMAND_USER_PUT, buffer_view(&body));
     }
     buffer_release(&body);
     return outcome->error == OK;

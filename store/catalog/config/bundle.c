@@ -239,10 +239,28 @@ static uint64_t last_change_of(const struct command_context *context, struct unp
     return marking.newest;
 }
 
+/* A key is no setting, but from LEVEL_12 on, a rotation may also change the robot's person. */
+static bool rotates_person(const struct command_context *context, enum command_kind kind)
+{
+    const struct undo *undo = &context->txn->catalog->undo;
+    struct undo_change change;
+
+    if (kind != COMMAND_ROBOT_ROTATE || catalog_level(context->txn) < LEVEL_12) {
+        return false;
+    }
+    for (size_t end = undo->changes.size; undo_change_at(undo, end, &change); end = change.start) {
+        if (change.table == TABLE_USERS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void settings_see_command(const struct command_context *context, enum command_kind kind,
                           struct bytes body)
 {
-    const struct settings_command *command = settings_command_of(kind);
+    const struct settings_command *command =
+        settings_command_of(rotates_person(context, kind) ? COMMAND_ROBOT_PUT : kind);
 
     if (command == NULL || replays_below(context->txn, LEVEL_6)) {
         return;
