@@ -190,6 +190,9 @@ static void test_leads__cannot_touch_what_an_administrator_has_widened(void **st
     IS_DENIED("ann", "retention old dev/web/a", "not within");
     IS_DENIED("ann", "delete exception e", "not within");
     IS_DENIED("ann", "exception e prod/web/a", "not within");
+    team_prepare(fixture, "group barred !pull:dev/web/secret @" WEB);
+    IS_DENIED("ann", "group barred pull:" WEB, "it has a deny rule");
+    IS_DENIED("ann", "delete group barred", "it has a deny rule");
     IS_DENIED("ann", "group staff pull:" WEB, "directory");
     IS_DENIED("ann", "map other", "directory");
     IS_DENIED("ann", "delete group staff", "group-mappings");

@@ -125,6 +125,16 @@ static void test_builder__merges_equal_findings(void **)
     scan_report_close(report);
 }
 
+static void test_builder__puts_the_common_name_first_if_a_scanner_used_it(void **)
+{
+    struct scan_report *report =
+        report_of(quoted_json("[{'id': 'ALAS-1', 'aliases': 'CVE-2'}, {'id': 'CVE-2'}]"));
+
+    assert_int_equal(report->n_findings, 1);
+    expect_texts(report->findings[0].ids, "CVE-2, ALAS-1");
+    scan_report_close(report);
+}
+
 static void test_builder__gives_one_blob_for_every_order(void **)
 {
     struct buffer first, blob;
@@ -534,6 +544,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_builder__merges_equal_findings),
+        cmocka_unit_test(test_builder__puts_the_common_name_first_if_a_scanner_used_it),
         cmocka_unit_test(test_builder__gives_one_blob_for_every_order),
         cmocka_unit_test(test_builder__keeps_only_usable_titles_scores_and_links),
         cmocka_unit_test(test_builder__adds_an_installed_package_only_if_it_is_new),
