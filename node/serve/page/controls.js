@@ -2,7 +2,7 @@
  * destroys is "danger". */
 
 import {address, placeOf} from './addresses.js';
-import {endForm, say} from './decisions.js';
+import {endForm, say, sentence} from './decisions.js';
 import {h} from './elements.js';
 import {icon} from './icons.js';
 
@@ -14,6 +14,16 @@ import {icon} from './icons.js';
  */
 export function button(text, onclick, kind) {
     return h('button', {type: 'button', class: kind, onclick}, text);
+}
+
+/**
+ * Stands for a button or a link that cannot work now. The reason is text beside it, since phones show no tooltips.
+ * @param {any} text
+ * @param {string} why from the server
+ */
+export function unavailable(text, why) {
+    return h('span', {class: 'unavailable'}, h('button', {type: 'button', disabled: true}, text), ' ',
+        h('small', {}, sentence(why)));
 }
 
 /**
