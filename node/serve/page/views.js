@@ -1,6 +1,6 @@
 /* The list of views. */
 
-import {ask, rollback} from './ask.js';
+import {ask} from './ask.js';
 import {audit} from './audit.js';
 import {board} from './board.js';
 import {cluster} from './cluster.js';
@@ -12,6 +12,7 @@ import {pipeline} from './pipeline.js';
 import {promotion} from './promotion.js';
 import {images} from './repositories.js';
 import {repository} from './repository.js';
+import {rollback} from './rollback.js';
 import {scans} from './scans.js';
 import {search} from './search.js';
 import {setting} from './setting.js';
