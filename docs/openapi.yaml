@@ -4597,14 +4597,7 @@ paths:
                   raft_index: {type: integer}
                   stages:
                     type: array
-                    items:
-                      type: object
-                      required: [name, from, freezes]
-                      properties:
-                        name: {type: string}
-                        from: {type: string, nullable: true, description: The previous stage}
-                        also_from: {type: array, items: {type: string}, description: "Further stages that must have the images, if there are any"}
-                        freezes: {type: array, items: {$ref: '#/components/schemas/Hold'}}
+                    items: {$ref: '#/components/schemas/StageSituation'}
                   moving:
                     type: array
                     description: >-
@@ -4790,6 +4783,7 @@ paths:
                         current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'As in a cell of the board. This and the next two are present for a promotion-only stage, and for the stage in the query'}
                         current_releases: {type: integer}
                         is_incomplete: {type: boolean}
+                        situation: {allOf: [{$ref: '#/components/schemas/Situation'}], description: 'That of the leading release, for the stage in the query'}
                         pipeline: {type: string, nullable: true}
                         stage: {type: string, nullable: true}
                         may_promote: {type: boolean, description: Whether the caller can request promotions of its images}
@@ -4797,6 +4791,10 @@ paths:
                         description: {type: string, nullable: true, description: "The annotation org.opencontainers.image.description of the newest tag, truncated after 200 bytes"}
                         pulls: {type: integer}
                         pulled: {type: string, format: date-time, nullable: true, description: The last pull}
+                        may_push: {type: boolean, description: "Whether the caller can currently push, restore and set expiry times here"}
+                        may_delete: {type: boolean, description: Whether the caller can currently delete here}
+                        may_administer: {type: boolean, description: Whether the caller has the permission admin here}
+                        has_earlier_release: {type: boolean, description: 'Only with stage. False if the repository is known to have nothing to roll back to'}
                   folders:
                     type: array
                     description: With folder. The numbers are about the repositories that the caller may pull from and that pass the filters
@@ -4812,10 +4810,7 @@ paths:
                         pushed: {type: string, format: date-time, nullable: true}
                         pulls: {type: integer}
                         pulled: {type: string, format: date-time, nullable: true}
-                        may_push: {type: boolean, description: "Whether the caller can currently push, restore and set expiry times here"}
-                        may_delete: {type: boolean, description: Whether the caller can currently delete here}
-                        may_administer: {type: boolean, description: Whether the caller has the permission admin here}
-                        has_earlier_release: {type: boolean, description: 'Only with stage. False if the repository is known to have nothing to roll back to'}
+                  stage: {$ref: '#/components/schemas/StageSituation'}
                   pattern: {type: string, description: 'The parameter repositories, if it was given'}
                   last: {type: string, nullable: true, description: Pass this value to get the next page. Null on the last page}
         default: {$ref: '#/components/responses/Errors'}
@@ -5701,6 +5696,7 @@ paths:
         - {name: pipeline, in: query, required: true, schema: {type: string}}
         - {name: n, in: query, schema: {type: integer, maximum: 500}}
         - {name: before, in: query, schema: {type: integer}, description: Only earlier revisions}
+        - {name: at, in: query, schema: {$ref: '#/components/schemas/PastTime'}, description: 'Only revisions up to this time, unless before is given'}
       responses:
         '200':
           description: The changes in each revision, with time and promotion
@@ -5718,6 +5714,7 @@ paths:
                       type: object
                       required: [revision, promotion, kind, time, requester, committer, raft_index, moved, approvals, overrides]
                       properties:
+                        may_roll_back: {type: boolean, description: A later revision has changed a repository that the caller may roll back}
                         changed_releases:
                           type: object
                           description: The repositories whose releases changed. A follow-up brought further tags of the release before it
@@ -5837,7 +5834,8 @@ paths:
         - {name: tag, in: query, schema: {type: string}, description: "Pin this channel or tag (default: the head of the main channel)"}
         - {name: leading, in: query, schema: {type: boolean}, description: "Has no effect, because the head of the main channel is the default"}
         - {name: partial, in: query, schema: {type: boolean}, description: "Omit the repositories that cannot be pinned, and list them in warnings"}
-        - {name: versions, in: query, schema: {type: boolean}, description: "Add the version of each image, by the tags that it has now"}
+        - {name: versions, in: query, schema: {type: boolean}, description: "Add the version of each image, by the tags that it has now, and how it arrived"}
+        - {name: quarantined, in: query, schema: {type: boolean}, description: "Also pin images that are in quarantine now, to read what a stage had"}
         - {name: charts, in: query, schema: {type: boolean, default: true}, description: "Set to false to omit Helm charts. The format helm always omits them"}
         - {name: registry, in: query, schema: {type: string}, description: "Registry for the image names (default: the Host of the request)"}
         - {name: revision, in: query, schema: {type: integer}}
@@ -5868,7 +5866,12 @@ paths:
                     items:
                       type: object
                       required: [name, repository, tag, digest]
-                      properties: {version: {$ref: '#/components/schemas/Version'}}
+                      properties:
+                        version: {$ref: '#/components/schemas/Version'}
+                        since: {type: string, format: date-time}
+                        by: {type: string}
+                        promotion: {type: string, description: 'This and approvers are absent after a push, or if the history was cut'}
+                        approvers: {type: array, items: {type: string}}
             application/yaml: {schema: {type: object}}
             text/plain: {schema: {type: string}}
         default: {$ref: '#/components/responses/Errors'}
@@ -5905,6 +5908,8 @@ paths:
       operationId: getDigest
       tags: [Images]
       x-caisson-right: pull
+      parameters:
+        - {name: repository, in: query, schema: {type: string}, description: Add the situation of the image in this repository}
       responses:
         '200':
           description: The digest in the repositories that the caller may pull from
@@ -5915,6 +5920,7 @@ paths:
                 required: [digest, size, repositories, residence, promotions, statuses, holds, evidence, origins, followed]
                 properties:
                   is_complete: {type: boolean, description: False if there are too many tags or repositories to list}
+                  situation: {$ref: '#/components/schemas/Situation'}
                   releases:
                     type: array
                     description: Its state in each repository of a stage where it has or had a tag
@@ -7701,6 +7707,57 @@ components:
         summary: {type: string, description: 'The state and its reason in words, such as replaced by 1.5.0'}
         promotion: {type: string, nullable: true, description: 'The one by which it entered, was replaced or was withdrawn; null if that is not recorded'}
         revision: {type: integer, nullable: true, description: That of the promotion}
+    Situation:
+      type: object
+      description: The state of an image in its repository, the quarantines that cover it, and what the caller can do with it
+      required: [repository, digest, holds, actions]
+      properties:
+        repository: {type: string}
+        digest: {type: string}
+        pipeline: {type: string, description: This and stage are absent if the repository is in no stage}
+        stage: {type: string}
+        tag: {type: string, description: The tag under which it is promoted. It is absent if the image has none}
+        state: {type: string, enum: [current, replaced, withdrawn], description: It is absent if the image is no release}
+        withdrawal: {$ref: '#/components/schemas/Withdrawal'}
+        holds: {type: array, items: {$ref: '#/components/schemas/Hold'}}
+        actions: {type: array, items: {$ref: '#/components/schemas/Action'}}
+    Action:
+      type: object
+      description: An action without a code is available. Its request would succeed, or wait for the gates or the end of a freeze
+      required: [action]
+      properties:
+        action: {type: string, enum: [promote, retag, rollback, withdraw, delete_tags, quarantine], description: 'retag is a promotion that gives further tags to an image that has arrived'}
+        to: {type: string, description: The stage that it changes}
+        code: {type: string, description: 'Why it is not available: ARRIVED, REQUESTED, RULED_OUT, WITHDRAWN, QUARANTINED, DENIED, READ_ONLY, FIRST_RELEASE, REFUSED, or the code of a check that fails'}
+        why_not: {type: string, description: The same in words}
+        delay: {type: string, description: The freeze for which it would wait}
+        promotion: {type: string, description: 'With REQUESTED, the id of the open promotion'}
+        release: {type: string, description: 'For a rollback, the tag or digest by which to name the release'}
+        warning: {$ref: '#/components/schemas/HistoryWarning'}
+        withdrawal: {$ref: '#/components/schemas/Withdrawal'}
+    Withdrawal:
+      type: object
+      nullable: true
+      description: The rollback by which the image is withdrawn from the stage; null if there is none, or if it was removed from the history
+      required: [promotion, revision, requester, reason, time]
+      properties:
+        promotion: {type: string}
+        revision: {type: integer}
+        requester: {type: string}
+        reason: {type: string}
+        time: {type: string, format: date-time}
+    StageSituation:
+      type: object
+      required: [name, from, freezes]
+      properties:
+        name: {type: string}
+        from: {type: string, nullable: true, description: The previous stage}
+        also_from: {type: array, items: {type: string}, description: "Further stages that must have the images, if there are any"}
+        repositories: {type: string, description: Its pattern}
+        freezes: {type: array, items: {$ref: '#/components/schemas/Hold'}, description: 'The holds that stop some promotions to it, now or later'}
+        may_pull_all: {type: boolean, description: False if lists may leave out repositories from which the caller may not pull}
+        may_freeze: {type: boolean, description: Whether the caller can freeze all of it}
+        may_freeze_in: {type: array, items: {type: string}, description: Patterns of repositories that the caller can freeze in it}
     ReleaseEffect:
       type: object
       description: >-
@@ -7922,7 +7979,7 @@ components:
       description: What the check history says against an image. The text may quote a user's reason
       required: [code, text]
       properties:
-        code: {type: string, enum: [WAS_WITHDRAWN, WAS_REPLACED, WAS_REJECTED, OLDER_RELEASE]}
+        code: {type: string, enum: [WAS_WITHDRAWN, WAS_REPLACED, WAS_REJECTED, OLDER_RELEASE, VERSION_TAKEN]}
         text: {type: string}
     BoardImage:
       type: object
@@ -7943,6 +8000,7 @@ components:
               current: {allOf: [{$ref: '#/components/schemas/NewestTag'}], description: 'The leading release, if it is not the image of the newest tag, as after a backport or a rollback'}
               current_releases: {type: integer, description: 'Their number, including the leader. It is absent if newest is null'}
               is_incomplete: {type: boolean, description: The repository has more current releases or channels than are recorded}
+              situation: {allOf: [{$ref: '#/components/schemas/Situation'}], description: 'That of the leading release, with only the action promote'}
               is_behind: {type: boolean, description: 'The source stage has another leading release, which is no downgrade and is not ruled out'}
               warning: {$ref: '#/components/schemas/HistoryWarning'}
               is_source_ruled_out: {type: boolean, description: 'Present with warning, which is about the leading release of the source stage. True if this stage has withdrawn that release, or forward_only would refuse it'}
@@ -8213,7 +8271,7 @@ components:
       properties:
         kind: {type: string, enum: [freeze, quarantine, automatic]}
         owner: {type: string, enum: [cluster, team], description: Only administrators of the cluster can lift a hold of the cluster}
-        may_lift: {type: boolean, description: 'In the list of holds: whether the caller can lift it'}
+        may_lift: {type: boolean, description: 'In lists and situations: whether the caller can lift it'}
         scheduled: {type: boolean, description: 'Present until a scheduled freeze starts, at since'}
         platforms: {type: array, items: {type: string}, description: 'In the list of holds, for the quarantine of an index: up to 256 of the platforms that it covers and that the caller may read'}
     AuditEntry:

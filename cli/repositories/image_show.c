@@ -15,6 +15,7 @@
 #include "cli/table.h"
 
 #include <stdio.h>
+#include <string.h>
 
 constexpr unsigned VULNERABILITIES_SHOWN = 10;
 
@@ -250,6 +251,29 @@ static void print_releases(const json_t *image)
     }
 }
 
+/* What the caller can do with the image in its stage, or why not. */
+static void print_actions(const json_t *situation)
+{
+    static const char *const verbs[][2] = {
+        {"promote", "promote to"}, {"rollback", "roll back in"}, {"withdraw", "withdraw from"}};
+    const json_t *action;
+    size_t i;
+
+    json_array_foreach(json_object_get(situation, "actions"), i, action)
+    {
+        const char *delay = cli_text(action, "delay");
+
+        for (size_t k = 0; k < sizeof verbs / sizeof verbs[0]; k++) {
+            if (strcmp(cli_text(action, "action"), verbs[k][0]) != 0) {
+                continue;
+            }
+            cli_line("%s %s: %s%s%s", verbs[k][1], cli_text(action, "to"),
+                     cli_text_or(action, "why_not", "possible"),
+                     delay[0] != '\0' ? ", but it would wait: " : "", delay);
+        }
+    }
+}
+
 static void print_image(const json_t *image)
 {
     static const struct cli_column columns[] = {
@@ -275,6 +299,7 @@ static void print_image(const json_t *image)
     cli_line("%s", "");
     print_places(image);
     print_releases(image);
+    print_actions(json_object_get(image, "situation"));
     print_leases(image);
     cli_vulnerabilities_note_absent(json_object_get(image, "vulnerabilities"));
 }
@@ -318,7 +343,7 @@ static int run_show(const struct cli_args *args)
     json_t *about = NULL;
     int code = cli_image_read(args->client, args->items[0], &image);
 
-    call.path = CLI_PATH("/api/v1/digests/%s", image.digest);
+    call.path = CLI_PATH("/api/v1/digests/%s?repository=%s", image.digest, image.repository);
     code = code != CLI_OK ? code : cli_fetch(args->client, &call, &about);
     code = code != CLI_OK ? code : add_description(args->client, &image, about);
     if (code == CLI_OK) {
@@ -335,6 +360,7 @@ const struct cli_command cli_image_show_commands[] = {
      "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or at least six digits of a digest.\n"
      "Shows the image's platforms, size, vulnerabilities, current and former tags,\n"
      "signatures, checks and promotions, its state in each stage, and where it runs.\n"
+     "With a repository, it says whether you can promote the image or roll it back.\n"
      "With -o json, the output also includes the layers and the config.\n"
      "\n"
      "Examples:\n"

@@ -217,13 +217,11 @@ static bool lacks_evidence(const struct gate *gate, const struct gate_outcome *o
            (outcome->result == GATE_FAIL || (outcome->result == GATE_PENDING && gate->n_parts > 0));
 }
 
-static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
-                       const struct promotion *promotion, uint64_t now_ms,
-                       struct evaluation *evaluation)
+/* The checks that every stage has. */
+static void run_own_checks(struct catalog_txn *txn, const struct stage *stage,
+                           const struct promotion *promotion, uint64_t now_ms,
+                           struct evaluation *evaluation)
 {
-    const struct stage *stage = pipeline_stage(pipeline, promotion->to);
-    size_t i;
-
     PRE(stage != NULL);
     check_tags(txn, promotion, evaluation);
     check_releases(txn, stage, promotion, now_ms, evaluation);
@@ -235,7 +233,16 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
     CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
     evaluation->n_gates +=
         source_check(txn, stage, promotion, &evaluation->gates[evaluation->n_gates]);
-    for (i = 0; i < stage->n_gates; i++) {
+}
+
+static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
+                       const struct promotion *promotion, uint64_t now_ms,
+                       struct evaluation *evaluation)
+{
+    const struct stage *stage = pipeline_stage(pipeline, promotion->to);
+
+    run_own_checks(txn, stage, promotion, now_ms, evaluation);
+    for (size_t i = 0; i < stage->n_gates; i++) {
         if (!gate_applies(txn, stage, &stage->gates[i], promotion)) {
             continue;
         }
@@ -276,6 +283,18 @@ void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
 
     *out = (struct evaluation){.result = EVALUATION_READY, .code = ""};
     run_checks(txn, pipeline, promotion, now_ms, out);
+    end_budget(txn, outer, out);
+    conclude(out);
+}
+
+void evaluate_without_gates(struct catalog_txn *txn, const struct pipeline *pipeline,
+                            const struct promotion *promotion, uint64_t now_ms,
+                            struct evaluation *out)
+{
+    const struct walk_budget outer = walk_budget_begin(txn, WALK_BUDGET_STEPS);
+
+    *out = (struct evaluation){.result = EVALUATION_READY, .code = ""};
+    run_own_checks(txn, pipeline_stage(pipeline, promotion->to), promotion, now_ms, out);
     end_budget(txn, outer, out);
     conclude(out);
 }

@@ -53,6 +53,11 @@ struct evaluation {
 /* Evaluate a promotion that was planned in this transaction. */
 void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
                       const struct promotion *promotion, uint64_t now_ms, struct evaluation *out);
+/* The same without the stage's gates, for a reader that only asks whether a request would stay
+ * open. */
+void evaluate_without_gates(struct catalog_txn *txn, const struct pipeline *pipeline,
+                            const struct promotion *promotion, uint64_t now_ms,
+                            struct evaluation *out);
 /* Plan a stored promotion again and evaluate it. The caller has loaded it with promotion_load(); it
  * then holds the new plan. */
 void evaluate_stored(struct catalog_txn *txn, struct promotion *promotion, uint64_t now_ms,

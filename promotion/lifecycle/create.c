@@ -315,6 +315,20 @@ static enum error open_planned(const struct command_context *context,
     return OK;
 }
 
+enum error create_foresee(struct catalog_txn *txn, const struct pipeline *pipeline,
+                          const struct promotion *plan, uint64_t now_ms, struct reason *why)
+{
+    const struct stage *stage = pipeline_stage(pipeline, plan->to);
+    enum error error = stage_supersede_check(txn, stage, plan, why);
+    char id[PROMOTION_ID_SIZE + 1];
+
+    return error == OK || history_check_fails(txn, stage, plan) ||
+                   repetition_find_achieved(txn, pipeline, plan, now_ms, id) ||
+                   repetition_find_open(txn, pipeline, plan, now_ms, id)
+               ? OK
+               : error;
+}
+
 enum error apply_open(const struct command_context *context, const struct pipeline *pipeline,
                       const struct promotion_request *request, struct promotion *promotion,
                       struct reason *why)

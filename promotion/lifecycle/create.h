@@ -4,9 +4,11 @@
 #include "base/error.h"
 
 #include <jansson.h>
+#include <stdint.h>
 
 /* Creating a promotion from a request. */
 
+struct catalog_txn;
 struct command_context;
 struct outcome;
 struct pipeline;
@@ -32,5 +34,10 @@ void apply_promotion_create_rollback(const struct command_context *context, stru
                                      struct outcome *outcome);
 /* Details of a plan for the audit trail. */
 json_t *apply_plan_details(const struct promotion *promotion);
+
+/* For a preview: would apply refuse to open this planned promotion? It fails like
+ * stage_supersede(), and changes nothing. */
+enum error create_foresee(struct catalog_txn *txn, const struct pipeline *pipeline,
+                          const struct promotion *plan, uint64_t now_ms, struct reason *why);
 
 #endif

@@ -47,16 +47,27 @@ bool promotions_are_identical(const struct promotion *a, const struct promotion 
 
 /* An open promotion leases its images, so its lease finds it without a walk over all others. The
  * lease ends if the image is deleted, which at worst lets a second promotion open. */
+static bool load_holder(struct catalog_txn *txn, struct bytes holder, struct promotion *out)
+{
+    if (!bytes_starts_with(holder, BYTES_LITERAL(LEASE_PROMOTION)) ||
+        promotion_load(txn, bytes_slice(holder, sizeof LEASE_PROMOTION - 1, holder.size), out) !=
+            OK) {
+        return false;
+    }
+    if (out->state == PROMOTION_OPEN) {
+        return true;
+    }
+    promotion_destroy(out);
+    return false;
+}
+
 static bool load_identical(struct catalog_txn *txn, const struct promotion *promotion,
                            struct bytes holder, struct promotion *out)
 {
-    struct bytes id = bytes_slice(holder, sizeof LEASE_PROMOTION - 1, holder.size);
-
-    if (!bytes_starts_with(holder, BYTES_LITERAL(LEASE_PROMOTION)) ||
-        bytes_equal(id, promotion->id) || promotion_load(txn, id, out) != OK) {
+    if (!load_holder(txn, holder, out)) {
         return false;
     }
-    if (out->state == PROMOTION_OPEN && promotions_are_identical(promotion, out)) {
+    if (!bytes_equal(out->id, promotion->id) && promotions_are_identical(promotion, out)) {
         return true;
     }
     promotion_destroy(out);
@@ -74,6 +85,41 @@ bool repetition_load_identical(struct catalog_txn *txn, const struct promotion *
         }
     }
     return false;
+}
+
+/* The promotion's item for the same image. NULL: it has none. */
+static const struct promotion_item *item_like(const struct promotion *promotion,
+                                              const struct promotion_item *item)
+{
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        const struct promotion_item *other = &promotion->items[i];
+
+        if (digest_equal(&other->root, &item->root) && bytes_equal(other->source, item->source) &&
+            bytes_equal(other->target, item->target)) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+bool repetition_find_bringing(struct catalog_txn *txn, const struct promotion_item *item,
+                              char id[PROMOTION_ID_SIZE + 1])
+{
+    struct promotion open;
+    struct lease lease;
+    bool is_found = false;
+
+    LEASE_FOR_EACH (lease, txn, item->source, &item->root, 0) {
+        if (is_found || !load_holder(txn, lease.holder, &open)) {
+            continue;
+        }
+        is_found = promotion_is_release(&open) && item_like(&open, item) != NULL;
+        if (is_found) {
+            snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(open.id));
+        }
+        promotion_destroy(&open);
+    }
+    return is_found;
 }
 
 static bool has_failure(const struct evaluation *evaluation, const struct gate_outcome *failure)
@@ -194,21 +240,6 @@ static bool are_images_sound(struct catalog_txn *txn, const struct stage *stage,
     return outcome.result != GATE_FAIL &&
            !hold_find_among(txn, request, now_ms, is_quarantine, NULL, &hold) &&
            (!source_check(txn, stage, request, &outcome) || outcome.result == GATE_PASS);
-}
-
-/* The promotion's item for the same image. NULL: it has none. */
-static const struct promotion_item *item_like(const struct promotion *promotion,
-                                              const struct promotion_item *item)
-{
-    for (size_t i = 0; i < promotion->n_items; i++) {
-        const struct promotion_item *other = &promotion->items[i];
-
-        if (digest_equal(&other->root, &item->root) && bytes_equal(other->source, item->source) &&
-            bytes_equal(other->target, item->target)) {
-            return other;
-        }
-    }
-    return NULL;
 }
 
 /* The promotion that pointed the tag at the image. A rollback only restored the work of an earlier

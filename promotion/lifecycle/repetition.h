@@ -26,6 +26,11 @@ bool promotions_are_identical(const struct promotion *a, const struct promotion 
 bool repetition_load_identical(struct catalog_txn *txn, const struct promotion *promotion,
                                struct promotion *out);
 
+/* For views: writes the id of the oldest open promotion that would bring the item's image from its
+ * source to its target, under any tags. Returns false if there is none. */
+bool repetition_find_bringing(struct catalog_txn *txn, const struct promotion_item *item,
+                              char id[PROMOTION_ID_SIZE + 1]);
+
 /* In these functions, request was planned in this transaction, has its requester and its time of
  * creation, and is not stored. They write id only if they return true, which they never do below
  * LEVEL_10. */

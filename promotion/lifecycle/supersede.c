@@ -286,11 +286,11 @@ static void make_room(const struct command_context *context, const struct promot
     free(waiting.ids);
 }
 
-static enum error refuse_second(const struct command_context *context, const struct stage *stage,
+static enum error refuse_second(struct catalog_txn *txn, const struct stage *stage,
                                 const struct promotion *promotion, const struct rivals *candidates,
                                 rival_test test, struct reason *why)
 {
-    struct rivals rivals = find_rivals(context->txn, promotion, candidates, test);
+    struct rivals rivals = find_rivals(txn, promotion, candidates, test);
     enum error error = OK;
 
     if (rivals.n > 0) {
@@ -303,6 +303,11 @@ static enum error refuse_second(const struct command_context *context, const str
     return error;
 }
 
+static bool refuses_second(const struct stage *stage, const struct promotion *promotion)
+{
+    return stage->supersede == SUPERSEDE_FAIL && !promotion_is(promotion, KIND_ROLLBACK);
+}
+
 static enum error follow_manual_rule(const struct command_context *context,
                                      const struct stage *stage, const struct promotion *promotion,
                                      const struct rivals *candidates, struct reason *why)
@@ -310,8 +315,8 @@ static enum error follow_manual_rule(const struct command_context *context,
     if (stage->supersede == SUPERSEDE_PENDING) {
         end_rivals(context, promotion, candidates, is_rival, SAME_TAG);
     }
-    return stage->supersede == SUPERSEDE_FAIL && !promotion_is(promotion, KIND_ROLLBACK)
-               ? refuse_second(context, stage, promotion, candidates, is_rival, why)
+    return refuses_second(stage, promotion)
+               ? refuse_second(context->txn, stage, promotion, candidates, is_rival, why)
                : OK;
 }
 
@@ -322,7 +327,7 @@ static enum error follow_automatic_rule(const struct command_context *context,
 {
     enum error error =
         stage->supersede == SUPERSEDE_FAIL
-            ? refuse_second(context, stage, promotion, candidates, is_manual_rival, why)
+            ? refuse_second(context->txn, stage, promotion, candidates, is_manual_rival, why)
             : OK;
 
     if (error == OK) {
@@ -356,7 +361,7 @@ static enum error follow_level_8_rule(const struct command_context *context,
     end_rivals(context, promotion, candidates, is_automatic_rival, SAME_TAG);
     make_room(context, promotion, candidates);
     return stage->supersede == SUPERSEDE_FAIL
-               ? refuse_second(context, stage, promotion, candidates, is_rival, why)
+               ? refuse_second(context->txn, stage, promotion, candidates, is_rival, why)
                : OK;
 }
 
@@ -371,6 +376,33 @@ void supersede_older_at_level_8(const struct command_context *context,
 
 /* --- a new request ---------------------------------------------------------------------------- */
 
+/* The open promotions that the stage's rule is about. */
+static struct rivals find_unspared(struct catalog_txn *txn, const struct stage *stage,
+                                   const struct promotion *promotion)
+{
+    struct rivals candidates = find_candidates(txn, promotion);
+
+    if (stage_keeps_order(txn, stage) && !promotion_is(promotion, KIND_ROLLBACK)) {
+        drop_spared(txn, stage, promotion, &candidates);
+    }
+    return candidates;
+}
+
+enum error stage_supersede_check(struct catalog_txn *txn, const struct stage *stage,
+                                 const struct promotion *promotion, struct reason *why)
+{
+    struct rivals candidates;
+    enum error error;
+
+    if (!refuses_second(stage, promotion)) {
+        return OK;
+    }
+    candidates = find_unspared(txn, stage, promotion);
+    error = refuse_second(txn, stage, promotion, &candidates, is_rival, why);
+    free(candidates.ids);
+    return error;
+}
+
 enum error stage_supersede(const struct command_context *context, const struct stage *stage,
                            const struct promotion *promotion, struct reason *why)
 {
@@ -380,10 +412,7 @@ enum error stage_supersede(const struct command_context *context, const struct s
     if (stage->supersede == SUPERSEDE_NOTHING && !promotion_is(promotion, KIND_AUTOMATIC)) {
         return OK;
     }
-    candidates = find_candidates(context->txn, promotion);
-    if (stage_keeps_order(context->txn, stage) && !promotion_is(promotion, KIND_ROLLBACK)) {
-        drop_spared(context->txn, stage, promotion, &candidates);
-    }
+    candidates = find_unspared(context->txn, stage, promotion);
     if (!promotion_is(promotion, KIND_AUTOMATIC)) {
         error = follow_manual_rule(context, stage, promotion, &candidates, why);
     } else if (!replays_below(context->txn, LEVEL_9)) {

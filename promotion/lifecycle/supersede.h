@@ -23,6 +23,9 @@ constexpr int AUTOMATIC_WAITING_MAX = 16;
  * sentence: the rule is "fail", and another promotion waits. */
 enum error stage_supersede(const struct command_context *context, const struct stage *stage,
                            const struct promotion *promotion, struct reason *why);
+/* For a preview of a manual promotion: returns the same error, and changes nothing. */
+enum error stage_supersede_check(struct catalog_txn *txn, const struct stage *stage,
+                                 const struct promotion *promotion, struct reason *why);
 /* End an open promotion. Its text is "promotion ID", followed by why. */
 void supersede_one(const struct command_context *context, struct bytes id,
                    const struct promotion *by, const char *why);

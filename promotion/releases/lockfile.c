@@ -19,11 +19,9 @@ struct choosing {
  * change an earlier lockfile. */
 enum tag_fit { FIT_CHANNEL, FIT_OTHER, FIT_VERSION };
 
-/* The tag that fits best and was set last, of those seen so far. Its name is empty at first. */
+/* The tag that fits best and was set last, of those seen so far. It is empty at first. */
 struct last_tag {
-    struct bytes name;
-    struct digest digest;
-    uint64_t from_ms;
+    struct lockfile_choice choice;
     enum tag_fit fit;
 };
 
@@ -39,10 +37,12 @@ static bool is_omitted(const struct choosing *choosing, const struct digest *dig
 static void keep_later(const struct choosing *choosing, const struct tag_interval *interval,
                        enum tag_fit fit, struct last_tag *last)
 {
-    if ((last->name.size == 0 || fit > last->fit ||
-         (fit == last->fit && interval->from_ms > last->from_ms)) &&
+    if ((last->choice.tag.size == 0 || fit > last->fit ||
+         (fit == last->fit && interval->from_ms > last->choice.since_ms)) &&
         !is_omitted(choosing, &interval->digest)) {
-        *last = (struct last_tag){interval->tag, interval->digest, interval->from_ms, fit};
+        *last = (struct last_tag){{interval->tag, interval->digest, interval->from_ms,
+                                   interval->from_actor, interval->from_promotion},
+                                  fit};
     }
 }
 
@@ -77,7 +77,7 @@ static enum lockfile_outcome choose(const struct choosing *choosing, struct rele
 {
     struct bytes wanted = choosing->rules->tag;
     const struct release *head = wanted.size == 0 ? find_head(choosing, &releases->list) : NULL;
-    struct last_tag best = {.from_ms = 0};
+    struct last_tag best = {};
     struct environment_tag tag;
     bool has_image = false;
 
@@ -91,13 +91,13 @@ static enum lockfile_outcome choose(const struct choosing *choosing, struct rele
                        head != NULL ? fit_of(choosing, interval, head) : FIT_OTHER, &best);
         }
     }
-    if (best.name.size == 0) {
+    if (best.choice.tag.size == 0) {
         return !has_image        ? LOCKFILE_OMITTED
                : wanted.size > 0 ? LOCKFILE_NO_TAG
                                  : LOCKFILE_WITHDRAWN;
     }
-    *out = (struct lockfile_choice){best.name, best.digest};
-    return releases_state_of(releases, &best.digest) == RELEASE_WITHDRAWN ? LOCKFILE_WITHDRAWN
+    *out = best.choice;
+    return releases_state_of(releases, &out->digest) == RELEASE_WITHDRAWN ? LOCKFILE_WITHDRAWN
                                                                           : LOCKFILE_PINNED;
 }
 

@@ -27,6 +27,9 @@ enum lockfile_outcome {
 struct lockfile_choice {
     struct bytes tag; /* Its version if it has that tag; borrowed from the transaction. */
     struct digest digest;
+    /* When the tag was set, by whom, and in which promotion, if any. They are borrowed too. */
+    uint64_t since_ms;
+    struct bytes actor, promotion;
 };
 
 /* part->only is the repository. *out is set if it is pinned or quarantined. */

@@ -98,17 +98,6 @@ static uint64_t last_change_ms(struct catalog_txn *txn, const struct rollback_wi
     return first_ms;
 }
 
-bool rollback_may_be_possible(struct catalog_txn *txn, struct bytes repository)
-{
-    struct list_change change;
-
-    if (!list_change_find(txn, repository, &ENVIRONMENT_NOW, &change)) {
-        return true;
-    }
-    skip_follow_ups(txn, repository, &change);
-    return change.previous_ms != 0 || change.promotion.size == 0;
-}
-
 /* --- what came after a revision --------------------------------------------------------------- */
 
 /* Could a rollback withdraw the image? One that was pushed is left alone. */

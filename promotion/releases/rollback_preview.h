@@ -52,8 +52,6 @@ struct rollback_choice {
  * revision was cut from the history. Both come with a sentence. */
 enum error rollback_choose(struct catalog_txn *txn, const struct rollback_wish *wish,
                            struct rollback_choice *out, struct reason *why);
-/* False if the repository is known to have had only one change. This reads few records. */
-bool rollback_may_be_possible(struct catalog_txn *txn, struct bytes repository);
 
 /* is_restored: it becomes current again; otherwise it is withdrawn. */
 typedef void (*rollback_visit)(void *data, const struct digest *digest, bool is_restored);

@@ -8,25 +8,15 @@
 #include "node/api/lists/page.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
-#include "node/api/promotion/hold_json.h"
-#include "node/api/promotion/hold_rights.h"
+#include "node/api/promotion/situation.h"
 #include "node/api/read.h"
-#include "node/api/readable.h"
 #include "node/api/version_tags.h"
-#include "node/core/log_time.h"
 #include "node/http/exchange.h"
-#include "promotion/evaluation/history_check.h"
-#include "promotion/gates/gate.h"
-#include "promotion/holds/holds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/policy/stage_sources.h"
 #include "promotion/releases/change.h"
-#include "promotion/views/view.h"
-#include "promotion/wording/sentence.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -77,29 +67,27 @@ static json_t *cell_json(struct board *board, const struct stage *stage, struct 
         repository_summary_add(&(struct tags_view){board->txn, &board->access, repository}, stage,
                                cell, leader);
     }
+    if (leader->digest.algorithm != 0) {
+        json_object_set_new(
+            cell, "situation",
+            situation_json(&(struct placed_image){board->exchange, board->txn, board->pipeline,
+                                                  stage, repository, leader->digest},
+                           SITUATION_PROMOTIONS));
+    }
     return cell;
 }
 
-/* Add to the cell what a promotion of the source's leader would be told. Returns true if the board
- * must not propose that promotion. */
-static bool add_warning(struct board *board, const struct stage *stage, struct bytes source,
-                        const struct release_image *leader, json_t *cell)
+/* Copies into a cell what the promotion of the source's leader would be told. Returns true if the
+ * stage has taken that release out, or would refuse it. */
+static bool add_warning(const json_t *promotion, json_t *cell)
 {
-    struct promotion_item item = {.source = source,
-                                  .target = json_member_bytes(cell, "repository"),
-                                  .root = leader->digest,
-                                  .tags = {{.name = bytes_of_string(leader->name)}},
-                                  .n_tags = leader->name[0] != '\0'};
-    struct gate_outcome outcome;
-    bool is_ruled_out;
+    json_t *warning = json_object_get(promotion, "warning");
+    bool is_ruled_out = bytes_equal_string(json_member_bytes(promotion, "code"), "RULED_OUT");
 
-    if (!access_view_may(&board->access, ACTION_PULL, item.target) ||
-        !history_check_foresee(board->txn, stage, &item, &outcome, &is_ruled_out)) {
-        return false;
+    if (warning != NULL) {
+        json_object_set(cell, "warning", warning);
+        json_object_set_new(cell, "is_source_ruled_out", json_boolean(is_ruled_out));
     }
-    history_check_add_warning(&outcome, cell);
-    sentence_restore_details(cell);
-    json_object_set_new(cell, "is_source_ruled_out", json_boolean(is_ruled_out));
     return is_ruled_out;
 }
 
@@ -110,13 +98,13 @@ static void compare_with_source(struct board *board, size_t i, const json_t *cel
 {
     const struct stage *stage = &board->pipeline->stages[i];
     size_t from = (size_t)(stage->from - board->pipeline->stages);
-    struct bytes source = json_member_bytes(json_array_get(cells, from), "repository");
+    const json_t *situation = json_object_get(json_array_get(cells, from), "situation");
+    struct bytes source = json_member_bytes(situation, "repository");
     json_t *cell = json_array_get(cells, i);
     enum release_change change;
 
     if (leaders[from].digest.algorithm == 0 ||
-        (!digest_equal(&leaders[from].digest, &leaders[i].digest) &&
-         add_warning(board, stage, source, &leaders[from], cell))) {
+        add_warning(situation_action(situation, "promote", stage->name), cell)) {
         return;
     }
     change = release_change_of(board->txn, stage->from, source, &leaders[i], &leaders[from]);
@@ -365,38 +353,14 @@ static json_t *moving_json(struct board *board)
 
 /* --- stages ----------------------------------------------------------------------------------- */
 
-static json_t *freezes_json(struct board *board, const struct stage *stage, uint64_t now_ms)
-{
-    json_t *list = json_array();
-    struct settings_viewer viewer;
-    struct hold hold;
-
-    settings_viewer_init(&viewer, board->exchange, board->txn);
-    HOLD_FOR_EACH_PLANNED (hold, board->txn, now_ms) {
-        if (hold.kind != HOLD_QUARANTINE &&
-            (hold.pipeline.size == 0 || bytes_equal_string(hold.pipeline, board->pipeline->name)) &&
-            (hold.stage.size == 0 || bytes_equal_string(hold.stage, stage->name)) &&
-            (hold.repositories.size == 0 ||
-             repository_globs_overlap(hold.repositories, stage->repos.text)) &&
-            hold_is_visible(&viewer, board->txn, &hold)) {
-            json_array_append_new(list, hold_json(board->txn, &hold, now_ms));
-        }
-    }
-    return list;
-}
-
 static json_t *stages_json(struct board *board)
 {
-    uint64_t now_ms = agreed_time_ms(exchange_worker(board->exchange));
     json_t *list = json_array();
 
     for (size_t i = 0; i < board->pipeline->n_stages; i++) {
-        const struct stage *stage = &board->pipeline->stages[i];
-
-        json_array_append_new(list, json_pack("{s:s, s:s?, s:o}", "name", stage->name, "from",
-                                              stage->from != NULL ? stage->from->name : NULL,
-                                              "freezes", freezes_json(board, stage, now_ms)));
-        stage_add_also_from(stage, json_array_get(list, i));
+        json_array_append_new(list,
+                              stage_situation_json(board->exchange, board->txn, board->pipeline,
+                                                   &board->pipeline->stages[i]));
     }
     return list;
 }

@@ -11,6 +11,7 @@
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
+#include "node/api/promotion/situation.h"
 #include "node/api/read.h"
 #include "node/api/version_tags.h"
 #include "node/http/anonymous.h"
@@ -19,7 +20,7 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/releases/rollback_preview.h"
+#include "promotion/releases/change.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -43,8 +44,10 @@ constexpr size_t ANNOTATIONS_READ_MAX = 2 * 1024 * 1024;
 static const char *const orders[] = {"name", "newest", "size", "tags", "pulls", "pulled", NULL};
 
 struct listing {
+    struct exchange *exchange;
     struct catalog_txn *txn;
     const struct stage *stage; /* Only its repositories; NULL: all. */
+    struct pipeline *pipeline; /* That of the stage. */
     struct pipeline *latest;   /* For repository_stage(). */
     struct bytes glob, without;
     struct bytes kind;   /* Empty: all. */
@@ -94,11 +97,26 @@ static bool may_write(const struct listing *listing, unsigned action, struct byt
     return decision_take(&decision, STEP_CALLER, STEP_READ_ONLY) == DECISION_STEPS;
 }
 
+static void add_situation(const struct listing *listing, struct bytes name,
+                          const struct release_image *leader, json_t *object)
+{
+    const struct placed_image image = {listing->exchange, listing->txn, listing->pipeline,
+                                       listing->stage,    name,         leader->digest};
+    json_t *situation =
+        leader->digest.algorithm != 0 ? situation_json(&image, SITUATION_ALL_ACTIONS) : NULL;
+    struct bytes code = json_member_bytes(situation_action(situation, "rollback", NULL), "code");
+
+    json_object_update_new(object,
+                           json_pack("{s:o*, s:b}", "situation", situation, "has_earlier_release",
+                                     !bytes_equal_string(code, "FIRST_RELEASE")));
+}
+
 static json_t *repository_json(struct listing *listing, const struct repository_row *row)
 {
     struct catalog_txn *txn = listing->txn;
     const struct stage *stage = listing->stage;
     struct bytes name = row->name;
+    struct release_image leader = {};
     struct write_rule rule;
     struct digest digest;
     bool has_tag = newest_digest(txn, name, &digest);
@@ -125,11 +143,11 @@ static json_t *repository_json(struct listing *listing, const struct repository_
                        stamp_json(txn, row->values[COLUMN_PULLED]));
     json_object_set_new(object, "may_administer",
                         json_boolean(access_view_may(&listing->access, ACTION_ADMIN, name)));
+    repository_summary_add(&(struct tags_view){txn, &listing->access, name}, stage, object,
+                           &leader);
     if (listing->stage != NULL) {
-        json_object_set_new(object, "has_earlier_release",
-                            json_boolean(rollback_may_be_possible(txn, name)));
+        add_situation(listing, name, &leader, object);
     }
-    repository_summary_add(&(struct tags_view){txn, &listing->access, name}, stage, object, NULL);
     return object;
 }
 
@@ -331,9 +349,10 @@ static enum error read_filters(struct api_call *call, struct listing *listing)
 
 enum error repositories_get(struct api_call *call)
 {
-    struct listing listing = {.txn = call->txn, .is_visitor = anonymous_is_visitor(call->exchange)};
+    struct listing listing = {.exchange = call->exchange,
+                              .txn = call->txn,
+                              .is_visitor = anonymous_is_visitor(call->exchange)};
     struct bytes glob = api_query(call, "repositories");
-    struct pipeline *pipeline = NULL;
     enum error error = page_read(call, PAGE_DEFAULT, PAGE_MAX, &listing.page);
 
     error = error != OK ? error : repositories_check(glob, call->why);
@@ -344,16 +363,21 @@ enum error repositories_get(struct api_call *call)
     }
     /* It may be the name of a repository. */
     listing.glob = glob.size > 0 ? exchange_repository(call->exchange, glob) : BYTES_LITERAL("**");
-    error = read_stage(call, &pipeline, &listing.stage);
+    error = read_stage(call, &listing.pipeline, &listing.stage);
     if (error == OK) {
         exchange_view_access(call->exchange, call->txn, &listing.access);
         call->answer = page_json(&listing);
         if (glob.size > 0) {
             json_object_set_new(call->answer, "pattern", json_of_text(glob));
         }
+        if (listing.stage != NULL) {
+            json_object_set_new(
+                call->answer, "stage",
+                stage_situation_json(call->exchange, call->txn, listing.pipeline, listing.stage));
+        }
     }
     repository_rows_release(&listing.rows);
     pipeline_release(listing.latest);
-    pipeline_release(pipeline);
+    pipeline_release(listing.pipeline);
     return error;
 }

@@ -11,6 +11,7 @@
 #include "promotion/lifecycle/create.h"
 #include "promotion/plans/linked.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/access/rights.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -320,4 +321,9 @@ void promotion_body_release(struct promotion_body *body)
     json_decref(body->document);
     buffer_release(&body->answers);
     *body = (struct promotion_body){};
+}
+
+unsigned promotion_request_actions(enum promotion_kind kind)
+{
+    return ACTION_PROMOTE | (kind == KIND_ROLLBACK ? ACTION_APPROVE : 0);
 }

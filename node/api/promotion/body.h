@@ -45,4 +45,7 @@ enum error promotion_body_parse(struct bytes json, struct promotion_body *out, s
 void promotion_body_rename(struct promotion_body *body, size_t item, struct bytes source);
 void promotion_body_release(struct promotion_body *body);
 
+/* A request needs one of these actions (enum action) on the source of each of its items. */
+unsigned promotion_request_actions(enum promotion_kind kind);
+
 #endif

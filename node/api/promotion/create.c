@@ -23,6 +23,7 @@
 #include "node/http/view.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/lifecycle/commands.h"
+#include "promotion/lifecycle/create.h"
 #include "promotion/lifecycle/repetition.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/linked.h"
@@ -192,6 +193,10 @@ static void dry_run_work(struct promotion_call *call)
             plan_stage(call, &txn, pipeline, linked_call_index(call), &promotion, &call->why);
     }
     if (call->error == OK) {
+        call->error = create_foresee(&txn, pipeline, &promotion,
+                                     agreed_time_ms(exchange_worker(call->exchange)), &call->why);
+    }
+    if (call->error == OK) {
         evaluate_plan(call, &txn, pipeline, &promotion);
     }
     pipeline_release(pipeline);
@@ -219,14 +224,13 @@ static bool may_request(struct promotion_call *call)
 {
     const struct promotion_request *request = &call->body.request;
     bool is_rollback = request->kind == KIND_ROLLBACK;
-    unsigned actions = ACTION_PROMOTE | (is_rollback ? ACTION_APPROVE : 0);
+    unsigned actions = promotion_request_actions(request->kind);
     size_t i;
 
     for (i = 0; i < request->n_items + request->n_leaving; i++) {
         struct bytes source = request->items[i].source;
 
-        if (!exchange_may(call->exchange, ACTION_PROMOTE, source) &&
-            !(is_rollback && exchange_may(call->exchange, ACTION_APPROVE, source))) {
+        if (!exchange_may(call->exchange, actions, source)) {
             exchange_fail_as(call->exchange, 403, "NOT_ELIGIBLE", NULL,
                              "%.*s may not request this promotion: it requires permission to "
                              "promote%s on %.*s%s",

@@ -7,11 +7,13 @@
 #include "node/api/mirrors/followed.h"
 #include "node/api/operation.h"
 #include "node/api/promotion/hold_rights.h"
+#include "node/api/promotion/situation.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/readable.h"
 #include "node/api/result_visibility.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "node/http/remote_name.h"
 #include "promotion/holds/holds.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
@@ -26,6 +28,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/name.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -296,6 +299,28 @@ static json_t *about_json(struct about *about, uint64_t size)
     return answer;
 }
 
+/* For ?repository=. Like a pull, it takes a short name. */
+static void add_situation(struct api_call *call, const struct digest *digest)
+{
+    struct placed_image image = {call->exchange, call->txn, .digest = *digest};
+    struct bytes named = api_query(call, "repository");
+    struct pipeline *pipeline = NULL;
+    struct manifest_record manifest;
+
+    if (!repository_name_is_valid(named)) {
+        return;
+    }
+    image.repository = exchange_repository(call->exchange, named);
+    if (!exchange_may_in(call->exchange, call->txn, ACTION_PULL, image.repository) ||
+        catalog_manifest(call->txn, image.repository, digest, &manifest) != OK) {
+        return;
+    }
+    image.stage = repository_stage(call->txn, image.repository, &pipeline);
+    image.pipeline = pipeline;
+    json_object_set_new(call->answer, "situation", situation_json(&image, SITUATION_ALL_ACTIONS));
+    pipeline_release(pipeline);
+}
+
 enum error digest_get(struct api_call *call)
 {
     struct about about = {
@@ -307,6 +332,7 @@ enum error digest_get(struct api_call *call)
     }
     if (catalog_blob(call->txn, &about.digest, &blob) == OK) {
         call->answer = about_json(&about, blob.size);
+        add_situation(call, &about.digest);
     }
     /* To a caller who may not see the content anywhere, it does not exist. */
     return json_array_size(json_object_get(call->answer, "repositories")) > 0

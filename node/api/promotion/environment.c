@@ -34,6 +34,9 @@
 
 /* --- the query -------------------------------------------------------------------------------- */
 
+/* A client may name its own present, and its clock may be ahead by this much. */
+constexpr uint64_t CLIENT_AHEAD_MS = 15 * 60 * 1000;
+
 static enum error find_stage(const struct pipeline *pipeline, struct bytes name,
                              const struct stage **out, struct reason *why)
 {
@@ -75,13 +78,18 @@ enum error query_instant(struct api_call *call, const struct pipeline *pipeline,
                    : fail(call->why, ERROR_INVALID, "index must be a number");
     }
     if (exchange_query(call->exchange, "at", 0, &value)) {
+        const uint64_t now_ms = agreed_time_ms(call->worker);
+
         out->is_now = false;
-        if (instant_parse(value, agreed_time_ms(exchange_worker(call->exchange)), &out->time_ms,
-                          NULL) != OK ||
-            out->time_ms == 0) {
+        if (instant_parse(value, now_ms, &out->time_ms, NULL) != OK || out->time_ms == 0) {
             return fail(
                 call->why, ERROR_INVALID,
                 "at must be a time such as 2026-11-23T18:00:00+01:00, or a duration such as 2h");
+        }
+        if (out->time_ms > now_ms + CLIENT_AHEAD_MS) {
+            return fail(
+                call->why, ERROR_INVALID,
+                "that time is in the future: specify an earlier one, and check its time zone");
         }
         out->time_ms = stamp_at(call->txn, out->time_ms);
     }

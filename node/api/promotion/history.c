@@ -6,6 +6,7 @@
 #include "node/access/decision.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/body.h"
 #include "node/api/promotion/visible.h"
 #include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
@@ -94,17 +95,34 @@ static json_t *revision_json(struct exchange *exchange, struct catalog_txn *txn,
     return value;
 }
 
+/* Would going back to before the revision change a repository that the caller may roll back? */
+static bool may_undo(const struct access_view *access, const struct promotion *promotion)
+{
+    for (size_t i = 0; i < promotion_size(promotion); i++) {
+        if (access_view_may(access, promotion_request_actions(KIND_ROLLBACK),
+                            promotion->items[i].target)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* At most n revisions before this one (0: from the newest). */
 static json_t *history_json(struct api_call *call, const char *pipeline, const char *stage,
                             uint64_t before, uint64_t n)
 {
     struct bytes name = bytes_of_string(pipeline), to = bytes_of_string(stage);
     const struct prune_mark mark = catalog_prune_mark(call->txn, HISTORY_PROMOTIONS, BYTES_NONE);
+    /* The walk begins with the revision after the first listed one, which tells what may be undone.
+     */
     uint64_t revision =
-        promotion_revision_before(call->txn, name, to, before > 0 ? before : UINT64_MAX);
+        promotion_revision_before(call->txn, name, to, before > 0 ? before + 1 : UINT64_MAX);
     size_t size = 0, size_max = list_size_max(call->exchange);
     json_t *list = json_array();
+    struct access_view access;
+    bool may_roll_back = false;
 
+    exchange_view_access(call->exchange, call->txn, &access);
     for (; revision > 0 && json_array_size(list) < n && size <= size_max;
          revision = promotion_revision_before(call->txn, name, to, revision)) {
         struct promotion promotion;
@@ -114,9 +132,13 @@ static json_t *history_json(struct api_call *call, const char *pipeline, const c
             promotion_load(call->txn, id, &promotion) != OK) {
             continue;
         }
-        if (promotion_is_visible(call->exchange, call->txn, &promotion)) {
-            size += list_add_item(list, revision_json(call->exchange, call->txn, &promotion));
+        if (revision != before && promotion_is_visible(call->exchange, call->txn, &promotion)) {
+            json_t *entry = revision_json(call->exchange, call->txn, &promotion);
+
+            json_object_set_new(entry, "may_roll_back", json_boolean(may_roll_back));
+            size += list_add_item(list, entry);
         }
+        may_roll_back = may_roll_back || may_undo(&access, &promotion);
         promotion_destroy(&promotion);
     }
     return json_pack("{s:s, s:s, s:o, s:o, s:o*}", "pipeline", pipeline, "stage", stage,
@@ -129,11 +151,18 @@ enum error environment_history(struct api_call *call)
 {
     const struct stage *stage = NULL;
     struct pipeline *pipeline = NULL;
+    struct environment_instant instant = {.is_now = true};
     uint64_t n, before = 0;
     enum error error = api_query_uint(call, "n", HISTORY_DEFAULT, HISTORY_MAX, &n);
 
     error = error != OK ? error : api_query_uint(call, "before", 0, INT64_MAX, &before);
     error = error != OK ? error : query_stage(call, &pipeline, &stage);
+    error = error != OK ? error : query_instant(call, pipeline, stage, &instant);
+    if (error == OK && before == 0 && !instant.is_now) {
+        uint64_t last = environment_revision(call->txn, pipeline, stage, &instant);
+
+        before = last != ENVIRONMENT_REVISION_UNKNOWN ? last + 1 : 1;
+    }
     if (error == OK) {
         call->answer = history_json(call, pipeline->name, stage->name, before, n);
     }

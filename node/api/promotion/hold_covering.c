@@ -19,8 +19,10 @@
 
 constexpr unsigned REPOSITORIES_MAX = 1000; /* In which one request examines an image. */
 
-static void add_hold(json_t *list, const struct hold *hold)
+static void add_hold(void *data, const struct hold *hold)
 {
+    json_t *list = data;
+
     for (size_t i = 0; i < json_array_size(list); i++) {
         if (bytes_equal(json_member_bytes(json_array_get(list, i), "id"), hold->id)) {
             return;
@@ -39,7 +41,7 @@ static bool reaches(struct bytes glob, const struct stage *stage)
            (stage->from != NULL && repository_globs_overlap(glob, stage->from->repos.text));
 }
 
-static bool covers_stage(const struct hold *hold, struct bytes pipeline, const struct stage *stage)
+bool hold_covers_stage(const struct hold *hold, struct bytes pipeline, const struct stage *stage)
 {
     return hold->kind != HOLD_QUARANTINE &&
            (hold->pipeline.size == 0 || bytes_equal(hold->pipeline, pipeline)) &&
@@ -64,7 +66,7 @@ static void add_for_stage(struct api_call *call, struct bytes name)
         json_t *list = json_array();
 
         HOLD_FOR_EACH (hold, call->txn, now_ms) {
-            if (covers_stage(&hold, name, stage)) {
+            if (hold_covers_stage(&hold, name, stage)) {
                 add_hold(list, &hold);
             }
         }
@@ -75,28 +77,38 @@ static void add_for_stage(struct api_call *call, struct bytes name)
 
 /* --- an image --------------------------------------------------------------------------------- */
 
+struct visitor {
+    hold_visit visit;
+    void *data;
+};
+
 /* It accepts no hold, so that the search visits them all. */
-static bool collect_quarantine(const void *list, const struct hold *hold)
+static bool visit_quarantine(const void *data, const struct hold *hold)
 {
+    const struct visitor *visitor = data;
+
     if (hold->kind == HOLD_QUARANTINE) {
-        add_hold((json_t *)(uintptr_t)list, hold);
+        visitor->visit(visitor->data, hold);
     }
     return false;
 }
 
-/* Ask what would stop a promotion of the image. False: its content could not be listed. */
-static bool add_in_repository(struct api_call *call, struct bytes repository,
-                              const struct digest *digest, json_t *list)
+bool quarantines_of_image(struct catalog_txn *txn, struct bytes repository,
+                          const struct digest *digest, uint64_t now_ms, hold_visit visit,
+                          void *data)
 {
     struct promotion_item item = {.source = repository, .target = repository, .root = *digest};
     const struct promotion probe = {.items = &item, .n_items = 1};
     struct reason why;
     struct hold hold;
 
-    if (closure_find(call->txn, repository, digest, &item.closure, &why) != OK) {
+    if (table_count(txn, TABLE_HOLDS) == 0) {
+        return true;
+    }
+    if (closure_find(txn, repository, digest, &item.closure, &why) != OK) {
         return false;
     }
-    (void)hold_find_among(call->txn, &probe, agreed_time_ms(call->worker), collect_quarantine, list,
+    (void)hold_find_among(txn, &probe, now_ms, visit_quarantine, &(struct visitor){visit, data},
                           &hold);
     closure_release(&item.closure);
     return true;
@@ -115,7 +127,9 @@ static void add_for_digest(struct api_call *call, const struct digest *digest)
             catalog_manifest(call->txn, repository, digest, &manifest) != OK) {
             continue;
         }
-        if (n++ == REPOSITORIES_MAX || !add_in_repository(call, repository, digest, list)) {
+        if (n++ == REPOSITORIES_MAX ||
+            !quarantines_of_image(call->txn, repository, digest, agreed_time_ms(call->worker),
+                                  add_hold, list)) {
             is_complete = false;
             break;
         }

@@ -75,6 +75,11 @@ static bool may_in_scope(const struct exchange *exchange, struct catalog_txn *tx
     return n > 0;
 }
 
+bool hold_may_set(const struct exchange *exchange, struct catalog_txn *txn, const struct hold *hold)
+{
+    return is_cluster_admin(exchange, txn) || may_in_scope(exchange, txn, ACTION_ADMIN, hold);
+}
+
 bool hold_may_lift(const struct exchange *exchange, struct catalog_txn *txn,
                    const struct hold *hold)
 {
@@ -141,7 +146,7 @@ enum error hold_check_caller(struct api_call *call)
 enum error hold_check_new(struct api_call *call, struct hold *hold)
 {
     hold->is_of_team = !is_cluster_admin(call->exchange, call->txn);
-    if (hold->is_of_team && !may_in_scope(call->exchange, call->txn, ACTION_ADMIN, hold)) {
+    if (!hold_may_set(call->exchange, call->txn, hold)) {
         return fail(call->why, ERROR_DENIED,
                     BYTES_FMT " may not administer all repositories that this hold would cover: "
                               "limit it to your own, with %s --repositories PATTERN",

@@ -22,6 +22,8 @@ struct settings_viewer;
  * pipeline. This does not look at the digest of a quarantine. */
 bool hold_is_visible(struct settings_viewer *viewer, struct catalog_txn *txn,
                      const struct hold *hold);
+bool hold_may_set(const struct exchange *exchange, struct catalog_txn *txn,
+                  const struct hold *hold);
 bool hold_may_lift(const struct exchange *exchange, struct catalog_txn *txn,
                    const struct hold *hold);
 /* Returns ERROR_DENIED, or for an administrator of the cluster ERROR_NOT_FOUND if there is no such

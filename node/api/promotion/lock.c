@@ -13,11 +13,13 @@
 #include "node/http/exchange.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
+#include "promotion/record/promotion.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/lockfile.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/name.h"
+#include "store/catalog/stamps.h"
 
 #include <stdlib.h>
 
@@ -47,7 +49,9 @@ struct lock {
     struct locked *images;
     size_t n, capacity;
     uint64_t max;
-    json_t *problems; /* The services that cannot be pinned, as the API shows them. */
+    bool lists_quarantined; /* For readers of the past, to which today's quarantines do not belong.
+                             */
+    json_t *problems;       /* The services that cannot be pinned, as the API shows them. */
 };
 
 static struct bytes short_name(const struct stage *stage, struct bytes repository)
@@ -113,7 +117,8 @@ static void find_images(struct api_call *call, struct lock *lock)
         outcome = exchange_may(call->exchange, ACTION_PULL, repository)
                       ? lockfile_choose(call->txn, &part, &lock->rules, &image.choice)
                       : LOCKFILE_OMITTED;
-        if (outcome == LOCKFILE_PINNED) {
+        if (outcome == LOCKFILE_PINNED ||
+            (outcome == LOCKFILE_QUARANTINED && lock->lists_quarantined)) {
             lock->images = array_grow(lock->images, lock->n, &lock->capacity, sizeof *lock->images);
             lock->images[lock->n++] = image;
         } else if (outcome != LOCKFILE_OMITTED) {
@@ -205,6 +210,31 @@ static enum error write_text(struct api_call *call, const struct lock *lock)
     return buffer_status(out) == OK ? OK : ERROR_TOO_LARGE;
 }
 
+/* Adds "since" and "by", and the "promotion" with its "approvers" if the history has it. */
+static void add_arrival(struct api_call *call, const struct lockfile_choice *choice, json_t *entry)
+{
+    struct promotion promotion;
+    json_t *approvers;
+
+    json_object_update_new(entry,
+                           json_pack("{s:o, s:o}", "since", stamp_json(call->txn, choice->since_ms),
+                                     "by", json_of_text(choice->actor)));
+    if (promotion_load(call->txn, choice->promotion, &promotion) != OK) {
+        return;
+    }
+    approvers = json_array();
+    for (size_t i = 0; i < promotion.n_approvals; i++) {
+        const struct approval *approval = &promotion.approvals[i];
+
+        if (approval->is_approval && digest_equal(&approval->plan_hash, &promotion.plan_hash)) {
+            json_array_append_new(approvers, json_of_text(approval->actor));
+        }
+    }
+    json_object_update_new(entry, json_pack("{s:o, s:o}", "promotion", json_of_text(promotion.id),
+                                            "approvers", approvers));
+    promotion_destroy(&promotion);
+}
+
 static json_t *lock_json(struct api_call *call, const struct lock *lock,
                          const struct pipeline *pipeline)
 {
@@ -230,6 +260,7 @@ static json_t *lock_json(struct api_call *call, const struct lock *lock,
 
             version_choice_add(&choice, image->choice.tag);
             json_object_set_new(entry, "version", version_choice_json(&choice));
+            add_arrival(call, &image->choice, entry);
         }
         json_array_append_new(images, entry);
     }
@@ -283,6 +314,7 @@ static enum error read_query(struct api_call *call, struct lock *lock)
         return fail(call->why, ERROR_INVALID,
                     "registry must be where images are pulled from: a host, and a port");
     }
+    lock->lists_quarantined = query_is(call->exchange, "quarantined", "true");
     lock->rules.tag = api_query(call, "tag");
     lock->rules.now_ms = agreed_time_ms(call->worker);
     return api_query_uint(call, "n", UINT64_MAX, N_MAX, &lock->max);

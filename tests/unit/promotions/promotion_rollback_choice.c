@@ -243,31 +243,6 @@ static void test_choice__for_a_set_goes_before_its_earliest_change(void **)
     }
 }
 
-static void test_choice__is_impossible_only_after_a_single_change(void **)
-{
-    static const char *const rows[][3] = {
-        {"1.0.0", "no"},
-        {"1.0.0, 1.1.0", "yes"},
-        {"!1.0.0, =auto, !1.0.0/stable, =auto", "no", AUTOMATIC},
-        {"=open, 1.0.0, 1.1.0", "yes"},
-        {"level 8: 1.0.0, 1.1.0, =upgrade, =migrate", "yes"},
-    };
-    unsigned n_wrong = 0;
-
-    for (size_t i = 0; i < COUNT(rows); i++) {
-        struct story *story = story_tell(rows[i][2], rows[i][0]);
-        struct story_answer answer = {""};
-        struct story_view view;
-
-        story_view_open(story, 0, &view);
-        story_say(&answer, rollback_may_be_possible(&view.txn, view.part.only) ? "yes" : "no");
-        n_wrong += story_compare(rows[i][0], answer, rows[i][1]);
-        story_view_close(&view);
-        story_end(story);
-    }
-    assert_int_equal(n_wrong, 0);
-}
-
 /* --- a wish and the last promotion of the story ----------------------------------------------- */
 
 struct match_row {
@@ -398,7 +373,6 @@ int main(void)
         cmocka_unit_test(test_choice__without_a_name_undoes_the_last_change),
         cmocka_unit_test(test_choice__with_a_name_undoes_only_that_release),
         cmocka_unit_test(test_choice__for_a_set_goes_before_its_earliest_change),
-        cmocka_unit_test(test_choice__is_impossible_only_after_a_single_change),
         cmocka_unit_test(test_wish__awaits_a_promotion_that_brings_its_release),
         cmocka_unit_test(test_wish__led_only_to_a_rollback_with_the_same_terms),
         cmocka_unit_test(test_forward_only__neither_undoes_nor_repeats_a_rollback),
