@@ -1,4 +1,4 @@
-/* Buttons that delete, end or quarantine tags, images and repositories. Each first shows what it will do.
+/* Buttons that delete or end tags, images and repositories. Each first shows what it will do.
  *
  * "about" is the repository's entry of GET /repositories, which says what the reader may do there. */
 
@@ -10,8 +10,6 @@ import {confirmAction} from './dialog.js';
 import {facts, h, mark, onlyThere} from './elements.js';
 import {bytes, code, count, minute, moment, short} from './formats.js';
 import {findRepository, isOfEvidence} from './references.js';
-import {releasedBy} from './released.js';
-import {me} from './visit.js';
 
 /**
  * @param {string} name the repository's
@@ -31,20 +29,10 @@ export function tagActions(name, entry, about) {
 /**
  * @param {string} name the repository's
  * @param {string} digest
- * @param {any} known GET /digests/{digest}; null for a reader without a login
- * @param {any} [about] the repository's entry of GET /repositories; without it, there is no "Delete"
- * @returns {any[]} for heading()
+ * @param {any} [about] the repository's entry of GET /repositories; without it, there is no button
  */
-export function imageActions(name, digest, known, about) {
-    const holds = known?.holds ?? [];
-
-    return onlyThere([
-        holds.filter((hold) => hold.may_lift).map((hold) => liftButton(
-            {...hold, digest, by: hold.actor, since: hold.time, mode: hold.blocks_pull && 'block-pull'})),
-        (me?.administrator || about?.may_administer) &&
-            !holds.some((hold) => hold.blocks_pull && !hold.repositories) &&
-            button('Quarantine', () => askToQuarantine(name, digest)),
-        about?.may_delete && button('Delete image', () => askToDeleteImage(name, digest), 'danger')]);
+export function deleteImageButton(name, digest, about) {
+    return about?.may_delete && button('Delete image', () => askToDeleteImage(name, digest), 'danger');
 }
 
 /**
@@ -79,8 +67,11 @@ async function checkDeletion(reference) {
     }
 }
 
-/* The tags that name an image now, and where it runs. known: GET /digests/{digest}. */
-function usesOf(known) {
+/**
+ * The tags that name an image now, and where it runs.
+ * @param {any} known GET /digests/{digest}
+ */
+export function usesOf(known) {
     const holders = [...new Set((known.leases ?? []).map((one) => one.holder))];
 
     return {
@@ -90,7 +81,11 @@ function usesOf(known) {
     };
 }
 
-function tagsFact(label, stays) {
+/**
+ * @param {string} label
+ * @param {{repository: string, tag: string}[]} stays
+ */
+export function tagsFact(label, stays) {
     return stays.length > 0 && [label, someNames(stays.map((one) => `${one.repository}:${one.tag}`))];
 }
 
@@ -285,65 +280,4 @@ function askToDeleteRepository({name}) {
 
     confirmAction({title: `Delete the repository ${name}?`, preview, verb: 'Delete repository', isDestructive: true,
         action, fields: [field('Type its name to confirm', {name: 'typed', required: true, autocomplete: 'off'})]});
-}
-
-/* --- freezes and quarantines -------------------------------------------------------------------------------------- */
-
-/**
- * Asks for a hold's reason and duration, and then sets it.
- * @param {Object} hold
- * @param {string} hold.title
- * @param {() => any} hold.preview
- * @param {string} hold.verb
- * @param {string} hold.route
- * @param {Object} hold.scope the members of the request that say what is held
- * @param {string} hold.usualTime '' for no end
- * @param {any[]} [hold.fields] for further members of the request
- */
-export function askToHold({title, preview, verb, route, scope, usualTime, fields = []}) {
-    confirmAction({title, preview, verb,
-        fields: [
-            field('Reason (shown to every user who is blocked)', {name: 'reason', required: true, maxlength: 500}),
-            fields,
-            choice('Duration', 'for', [['1h', 'an hour'], ['4h', '4 hours'], ['24h', 'a day'], ['7d', 'a week'],
-                ['', 'until it is lifted']], usualTime)],
-        action: ({for: time, repositories, ...given}) => act('POST', route,
-            {...scope, ...given, ...(time && {for: time}), ...(repositories && {repositories})})});
-}
-
-function askToQuarantine(name, digest) {
-    const preview = async () => {
-        const {tags, runsIn, gap} = usesOf(await get(`digests/${digest}`));
-
-        return [
-            h('p', {}, 'The quarantine applies to ', code(`${name}@${short(digest)}`, digest),
-                me.administrator ? ' in every repository' : ' in the repositories that you administer',
-                ', and to every image that contains it. They can no longer be pulled or promoted. Nothing is deleted.'),
-            facts(tagsFact('Tags', tags), runsIn), gap];
-    };
-
-    askToHold({title: 'Quarantine this image?', preview, verb: 'Quarantine', route: 'quarantines',
-        scope: {digest, mode: 'block-pull'}, usualTime: ''});
-}
-
-function holdScope({digest, pipeline, stage: name}) {
-    return digest ? code(short(digest), digest)
-        : `${name ? `the stage ${name}` : 'all stages'} of ${pipeline || 'all pipelines'}`;
-}
-
-/**
- * @param {any} hold of GET /holds
- */
-export function liftButton(hold) {
-    const what = hold.kind === 'quarantine' ? 'quarantine' : `${hold.scheduled ? 'scheduled ' : ''}freeze`;
-    const preview = async () => [
-        h('p', {}, hold.scheduled ? `This ${what} will not start.`
-            : `This ${what} will no longer block ${hold.mode === 'block-pull' ? 'pulls and ' : ''}promotions.`),
-        !hold.scheduled && await releasedBy(hold.id),
-        facts(['Applies to', holdScope(hold), hold.repositories && `, in ${hold.repositories}`],
-            ['Reason', hold.reason], [hold.scheduled ? 'Starts' : 'Set', moment(hold.since), ' by ', hold.by])];
-
-    return button(`Lift the ${what}`, () => confirmAction({title: `Lift the ${what}?`, preview, verb: 'Lift',
-        fields: [field('Reason (recorded in the audit trail)', {name: 'reason', maxlength: 500})],
-        action: (given) => act('DELETE', `holds/${hold.id}?${new URLSearchParams(given)}`)}));
 }

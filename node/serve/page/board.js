@@ -6,17 +6,18 @@ import {get, optional} from './calls.js';
 import {firstReason, historyWarning, nameOfItem} from './changes.js';
 import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
-import {ago, code, count, moment} from './formats.js';
+import {ago, code, count} from './formats.js';
 import {stageDemands, stagesOf} from './gates.js';
 import {drawGraph, loadGraph} from './graph.js';
+import {pipelineFreezes} from './holds.js';
+import {actionsOf, promotionOffer, quarantineMark} from './offers.js';
 import {drawOverview, loadOverview} from './overview.js';
 import {drawPace} from './pace.js';
 import {loadStatistics} from './plot.js';
 import {drawPromotionList, loadPromotionList} from './promotion_list.js';
 import {diffLink} from './stage_diff.js';
 import {drawStageImages, loadStageImages} from './stage_images.js';
-import {channelLabels, currentRelease, otherReleases, tagLabel, tagToPromote, versionLines,
-    versionName} from './versions.js';
+import {channelLabels, currentRelease, otherReleases, tagLabel, versionLines, versionName} from './versions.js';
 import {me} from './visit.js';
 import {isWithdrawal, promotionNames} from './withdrawals.js';
 
@@ -127,7 +128,7 @@ function drawVersions(rules, {matrix, waiting}, place) {
     return [
         waitingForYou(waiting),
         section('Versions in each stage', filterField(place, 'Filter by name'),
-            matrix.stages.map((one) => one.freezes.map((freeze) => frozen(one.name, freeze))),
+            pipelineFreezes(matrix.stages),
             drawMatrix(rules, matrix, place.query.q),
             nextPage(place, matrix.last))
     ];
@@ -178,15 +179,6 @@ function warnedLine(ids = []) {
     return ids.length > 0 && warningLine(`warning from ${ids.join(', ')}`);
 }
 
-/* A hold that stops promotions to a stage or some of its repositories; after a rollback, only the automatic ones. */
-export function frozen(name, {kind, repositories, reason, by, since, until, scheduled}) {
-    const what = kind === 'automatic' ? `Automatic promotions to ${repositories || name} were paused by`
-        : `${repositories || name} ${scheduled ? 'will be' : 'is'} frozen by`;
-
-    return h('p', {class: scheduled ? 'wait' : 'bad'}, `${what} ${by}: ${reason}`,
-        scheduled && [', from ', moment(since)], until && [', until ', moment(until)]);
-}
-
 /* --- services down, stages across ------------------------------------------------------------------------------ */
 
 /**
@@ -209,17 +201,20 @@ export function drawMatrix(policy, matrix, q) {
                 ', if you have permission to pull it.');
     }
     const grid = table(['Service', ...stages.map(({name}) => link(address('stage', `${pipeline}/${name}`), name))],
-        rows.map((row) => [row.name, ...row.cells.map((cell, i) => drawCell(pipeline, stages, row, i))]), 'board');
+        rows.map((row) => [row.name, ...row.cells.map((cell, i) => drawCell(stages, row, i))]), 'board');
 
     /* Added afterwards, since a phone repeats the heads in every row. */
     grid.querySelectorAll('thead th + th').forEach((head, i) =>
         head.append(h('div', {}, stageDemands(rules.find(({name}) => name === stages[i].name) ?? {}))));
     return [grid,
-        h('p', {class: 'choices'}, stages.map(({name, from}) => from && diffLink(pipeline, from, name)))];
+        h('p', {class: 'choices'}, /* A phone does not show the heads. */
+            stages.map(({name}) => h('a', {class: 'on-phone', href: address('stage', `${pipeline}/${name}`)},
+                `What is in ${name}`)),
+            stages.map(({name, from}) => from && diffLink(pipeline, from, name)))];
 }
 
 /* The current version in a stage, and below it the promotions that wait, with the reason. */
-function drawCell(pipeline, stages, row, i) {
+function drawCell(stages, row, i) {
     const cell = row.cells[i], current = currentRelease(cell);
     const promotions = (cell?.promotions ?? []).filter((one) => !one.is_unchanged);
     const {from} = stages[i], source = row.cells[stages.findIndex((one) => one.name === from)];
@@ -228,11 +223,12 @@ function drawCell(pipeline, stages, row, i) {
         current
             ? [versionLines(cell.repository, current, [' ', h('small', {}, ago(current.since))]), otherReleases(cell)]
             : h('div', {class: 'now none'}, row.hidden_in?.includes(stages[i].name) ? 'no permission' : 'none yet'),
+        quarantineMark(cell?.situation),
         cell?.is_behind && h('div', {class: 'behind'}, mark('wait', `behind ${from}`)),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
             comingChange(one), ' ', one.short, warningLine(one.warning?.text), warnedLine(one.warned))),
-        !promotions.some(({digest}) => digest === currentRelease(source)?.digest) && warningLine(cell?.warning?.text),
-        promotions.length === 0 && !cell?.is_source_ruled_out && askLink(`${pipeline}/${stages[i].name}`, source, cell)
+        actionsOf(source?.situation, 'promote').filter(({to}) => to === stages[i].name)
+            .map((action) => sourceOffer(source.situation, action, cell))
     ];
 }
 
@@ -251,12 +247,11 @@ function comingChange(one) {
 
 const COMING = {blocked: 'bad', superseded: 'bad', awaiting_approval: 'wait', evaluating: 'wait', ready: 'wait'};
 
-/* Offered if the stage before has another version that has not been requested, and the reader may request it. */
-function askLink(destination, source, cell) {
-    const current = currentRelease(source), tag = current && tagToPromote(current);
+/* The release of the stage before, unless the cells say already what became of it. */
+function sourceOffer(situation, action, cell) {
+    const isShown = !['ARRIVED', 'REQUESTED', 'WITHDRAWN'].includes(action.code) &&
+        !cell?.promotions.some(({fix}) => fix?.digest === situation.digest);
 
-    return current && current.state !== 'withdrawn' && source.may_promote &&
-        current.digest !== currentRelease(cell)?.digest &&
-        h('a', {class: 'ask', href: address('ask', `${destination}/${source.repository}:${tag}`)},
-            'Promote ', tagLabel(tag));
+    return isShown && [!action.code && warningLine(action.warning?.text),
+        promotionOffer(situation, action, ['Promote ', tagLabel(situation.tag)])];
 }

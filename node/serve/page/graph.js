@@ -5,13 +5,14 @@
  * a phone. */
 
 import {address, link} from './addresses.js';
-import {frozen, movingFirst} from './board.js';
+import {movingFirst} from './board.js';
 import {get} from './calls.js';
 import {isClosed} from './changes.js';
 import {filterField} from './controls.js';
 import {h, section} from './elements.js';
 import {code} from './formats.js';
 import {gateDemand, isEnforced, sourcesOf, stagesOf} from './gates.js';
+import {frozen} from './holds.js';
 import {currentRelease, versionLines} from './versions.js';
 import {isWithdrawal, promotionNames} from './withdrawals.js';
 

@@ -1,6 +1,6 @@
 /* An image: where it is, what is in it, and what is known about it. */
 
-import {imageActions} from './actions.js';
+import {deleteImageButton} from './actions.js';
 import {address, link, outside} from './addresses.js';
 import {attachmentTab, hasSbom, isAttachmentTab, loadAttachments, NOT_CHECKED} from './attachments.js';
 import {briefly} from './board.js';
@@ -11,7 +11,8 @@ import {button} from './controls.js';
 import {say, sayWhyNot} from './decisions.js';
 import {bar, currentTab, facts, h, heading, mark, section, table, tabs} from './elements.js';
 import {ago, breakable, bytes, code, count, minute, moment, short} from './formats.js';
-import {sourcesOf, stagesOf} from './gates.js';
+import {liftButton, quarantined} from './holds.js';
+import {nextStages, rollbackOffer, situationButtons, withdrawalObstacle, withdrawnLine} from './offers.js';
 import {promotionMark} from './promotion.js';
 import {CHART_TYPE, findRepository, isOfEvidence, lastName, referenceLink, repositoryPath,
     splitReference} from './references.js';
@@ -19,7 +20,7 @@ import {pullCommands} from './repository.js';
 import {me} from './visit.js';
 import {absentPlatforms, loadFindings, scanSummary, SEVERITIES, severitiesIn, severityMarks,
     vulnerabilitiesTab} from './vulnerabilities.js';
-import {releaseStates, withdrawButton} from './withdrawals.js';
+import {releaseStates} from './withdrawals.js';
 
 /** @type {import('./views.js').View} */
 export const image = {
@@ -42,20 +43,15 @@ export const image = {
         found.hasSbom = found.type !== 'image' && await hasSbom(found);
 
         if (me?.isVisitor) { /* Stages, promotions and holds need a login. */
-            return {found, known: null, holders: [], waiting: [], next: [], attached, list, values};
+            return {found, known: null, holders: [], waiting: [], attached, list, values};
         }
-        const [known, about, {pipelines}] = await Promise.all([get(`digests/${found.digest}`), findRepository(name),
-            get('pipelines')]);
+        const [known, about] = await Promise.all([get(`digests/${found.digest}`, {repository: found.repository}),
+            findRepository(name)]);
         const holders = [...new Set((known.leases ?? []).map((one) => one.holder))];
-        const waiting = await openPromotions(known.promotions);
-        const next = stagesAfter(pipelines, about).filter(({pipeline, stage: to}) =>
-            !waiting.some((one) => one.pipeline === pipeline && one.to === to && one.state !== 'superseded'))
-            .map((one) => ({...one, isThere: known.residence.some((stay) =>
-                stay.to === null && stay.repository === one.targetOf(name) && !isOfEvidence(stay.tag))}));
 
-        return {found, known, about, pipelines, holders, waiting, next, attached, list, values};
+        return {found, known, about, holders, waiting: await openPromotions(known.promotions), attached, list, values};
     },
-    draw({missing, found, known, about, pipelines, holders, waiting, next, attached, list, values}, place) {
+    draw({missing, found, known, about, holders, waiting, attached, list, values}, place) {
         if (missing) {
             return [
                 repositoryPath(missing),
@@ -65,21 +61,17 @@ export const image = {
         const name = found.repository, parts = tabsOf(found), tab = currentTab(place, parts);
         const tag = found.tags.includes(found.version) ? found.version : found.tags.find((one) => !isOfEvidence(one));
         const title = `${lastName(name)} ${found.version ?? tag ?? short(found.digest)}`;
-        const isWithdrawn = known?.releases?.some((one) => one.repository === name && one.state === 'withdrawn');
-        const stem = title.replace(' ', '-');
+        const stem = title.replace(' ', '-'), situation = known?.situation;
 
         return [
             repositoryPath(name),
-            heading(title, known && withdrawButton(known, about, pipelines),
-                known && imageActions(name, found.digest, known, about)),
-            known?.holds.map((hold) => h('p', {class: 'bad'},
-                `Quarantined${hold.repositories ? ` in ${hold.repositories}` : ''} by ${hold.actor}: ${hold.reason}`)),
+            heading(title, situation && situationButtons(situation, found.tags.filter((one) => !isOfEvidence(one))),
+                situation?.holds.filter((hold) => hold.may_lift).map(liftButton),
+                deleteImageButton(name, found.digest, about)),
+            situation?.holds.map(quarantined),
             waiting.map(promotionLine),
-            isWithdrawn && h('p', {class: 'bad'}, `This release is withdrawn from ${about?.stage ?? name}.`),
-            tag && !isWithdrawn && next.length > 0 && h('p', {class: 'after'},
-                next.map(({pipeline, stage: to, isThere}) =>
-                    link(address('ask', `${pipeline}/${to}/${name}:${tag}`),
-                        isThere ? `Already in ${to}: change its tags` : `Promote to ${to}`))),
+            situation && [withdrawnLine(situation), nextStages(situation), rollbackOffer(situation),
+                withdrawalObstacle(situation)],
             tabs(place, parts, {platform: place.query.platform}),
             tab === 'overview' && imageOverview({found, known, holders, tag}, place),
             tab === 'vulnerabilities' && vulnerabilitiesTab(found, list, place, stem),
@@ -146,21 +138,6 @@ function promotionLine({id, pipeline, kind, to, state, withdraws, short: why}) {
     return h('p', {class: 'lead'}, h('b', {}, promotionMark(state)), ' ',
         link(address('promotion', id), `${what} ${to}`), ` in ${pipeline}`,
         why && `: ${why}`);
-}
-
-/* The stages for which the reader may request promotions from a repository. targetOf() maps the name of a
- * repository to its name in that stage, as in promotion/policy/repository_map.h. */
-export function stagesAfter(pipelines, about) {
-    const policy = about?.may_promote && pipelines.find((one) => one.name === about.pipeline)?.document;
-    const mapTo = (target) => (name) => {
-        const [prefix, suffix = ''] = policy.stages.find((one) => one.name === about.stage).repos.split(/\*+/);
-
-        return target.replace(/\*+/, () => name.slice(prefix.length, name.length - suffix.length));
-    };
-
-    return stagesOf(policy || undefined)
-        .filter((one) => sourcesOf(one)[0] === about.stage && one.write === 'promotion-only')
-        .map((one) => ({pipeline: about.pipeline, stage: one.name, targetOf: mapTo(one.repos)}));
 }
 
 const STAYS_SHOWN = 100;

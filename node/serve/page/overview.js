@@ -1,10 +1,11 @@
 /* All pipelines on one page: what waits for the reader, what is blocked, and what each stage has. */
 
 import {address, link} from './addresses.js';
-import {drawMatrix, frozen, loadOpenPromotions, movingFirst, task, waitingChange, waitingForYou} from './board.js';
+import {drawMatrix, loadOpenPromotions, movingFirst, task, waitingChange, waitingForYou} from './board.js';
 import {get, optional} from './calls.js';
 import {filterField} from './controls.js';
 import {empty, h, nextPage, section} from './elements.js';
+import {pipelineFreezes} from './holds.js';
 
 const BOARDS_SHOWN = 10, SERVICES_SHOWN = 20;
 
@@ -40,7 +41,7 @@ export async function loadOverview(pipelines, {q, last}) {
 function drawBoard({pipeline: {name, document: rules, change_waits: changeWaits}, matrix}, q) {
     return section(link(address('board', name), name),
         changeWaits && waitingChange(name),
-        matrix.stages.map((one) => one.freezes.map((freeze) => frozen(one.name, freeze))),
+        pipelineFreezes(matrix.stages),
         drawMatrix(rules, matrix, q),
         matrix.last && h('p', {}, link(address('board', name, {q}), `All services of ${name}`)));
 }

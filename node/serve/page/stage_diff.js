@@ -126,11 +126,11 @@ function serviceChanges(changes, place, title = 'Versions and vulnerabilities') 
 /* --- two stages: #/diff/PIPELINE/FROM/TO?repository=NAME&repositories=PATTERN ---------------------------------- */
 
 /* For the view of a stage: links to the comparisons with the stages before and after it. */
-export function diffLinks(pipelines, pipeline, name) {
-    const stages = stagesOf(pipelines.find((one) => one.name === pipeline)?.document);
-    const pairs = stages.map((one) => [sourcesOf(one)[0], one.name]).filter((one) => one[0] && one.includes(name));
+export function diffLinks(rules, name) {
+    const pairs = stagesOf(rules).map((one) => [sourcesOf(one)[0], one.name])
+        .filter((one) => one[0] && one.includes(name));
 
-    return pairs.map(([from, to]) => diffLink(pipeline, from, to));
+    return pairs.map(([from, to]) => diffLink(rules.pipeline, from, to));
 }
 
 export function diffLink(pipeline, from, to) {

@@ -16,11 +16,6 @@ export function tagLabel(name) {
     return shortTag(name) === name ? name : h('span', {title: name}, shortTag(name));
 }
 
-/* The tag under which the newest image of a repository is promoted. */
-export function tagToPromote({version, has_version_tag: hasVersionTag, tag}) {
-    return hasVersionTag ? version : tag;
-}
-
 export function channelLabels(names) {
     return names.map((name) => [' ', mark('place', tagLabel(name))]);
 }

@@ -1,15 +1,14 @@
-/* The states of releases, what promotions do to them, and the button that withdraws one. */
+/* The states of releases, what promotions do to them, and the dialog that withdraws one. */
 
 import {address, link} from './addresses.js';
 import {sendRequest, TAGS_MOST, tryOut} from './ask.js';
 import {gateList, namesOf} from './changes.js';
-import {button, field} from './controls.js';
+import {field} from './controls.js';
 import {orRefusal} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {h, mark, section} from './elements.js';
 import {code, short} from './formats.js';
-import {stagesOf} from './gates.js';
-import {imageAddress, isOfEvidence} from './references.js';
+import {imageAddress} from './references.js';
 
 /* --- states ---------------------------------------------------------------------------------------------------- */
 
@@ -90,24 +89,10 @@ export function withdrawEntries(repo, digest, tags) {
 }
 
 /**
- * It is offered while the image has a tag in a stage that is promoted to, and the reader may promote there.
- * @param {any} known GET /digests/{digest}
- * @param {any} about the repository's entry of GET /repositories, or null
- * @param {any[]} pipelines
+ * @param {import('./offers.js').Situation} situation
+ * @param {string[]} tags those that the reader may delete with it
  */
-export function withdrawButton(known, about, pipelines) {
-    const release = about?.may_promote && known.releases?.find((one) => one.repository === about.name);
-    const rules = release && stagesOf(pipelines.find(({name}) => name === release.pipeline)?.document)
-        .find(({name}) => name === release.stage);
-    const tags = known.residence.filter((one) => one.repository === about?.name && one.to === null &&
-        !isOfEvidence(one.tag)).map(({tag}) => tag);
-
-    return rules?.from && tags.length > 0 &&
-        button(release.state === 'withdrawn' ? 'Delete its tags' : 'Withdraw',
-            () => askToWithdraw(release, known.digest, tags), 'danger');
-}
-
-function askToWithdraw({repository: name, pipeline, stage: to, state}, digest, tags) {
+export function askToWithdraw({repository: name, digest, pipeline, stage: to, state}, tags) {
     const isWithdrawn = state === 'withdrawn', result = h('div', {});
     const tick = h('input', {type: 'checkbox', name: 'delete_tags', checked: isWithdrawn, required: isWithdrawn});
     const request = () =>
@@ -131,9 +116,10 @@ function askToWithdraw({repository: name, pipeline, stage: to, state}, digest, t
     confirmAction({
         title: isWithdrawn ? 'Delete the tags of this withdrawn release?' : `Withdraw this release from ${to}?`,
         preview,
-        fields: [h('label', {class: 'tick', onchange}, tick, `Delete its tags: ${tags.join(', ')}`),
-            h('p', {class: 'soft'}, 'Pods that name a deleted tag cannot pull it, and no other image can get a ',
-                'deleted version.'),
+        fields: [
+            tags.length > 0 && [h('label', {class: 'tick', onchange}, tick, `Delete its tags: ${tags.join(', ')}`),
+                h('p', {class: 'soft'}, 'Pods that name a deleted tag cannot pull it, and no other image can get a ',
+                    'deleted version.')],
             field('Reason (shown to the approvers)', {name: 'reason', required: true, maxlength: 1000})],
         verb: isWithdrawn ? 'Delete the tags' : `Withdraw from ${to}`,
         isDestructive: true,

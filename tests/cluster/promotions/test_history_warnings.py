@@ -124,8 +124,8 @@ def test_the_board_quotes_a_rejection_and_still_proposes_the_release(node):
 def test_the_web_ui_tells_it_as_text(node, open_browser):
     story = Story(node, [REVIEW], forwardOnly=False)
     page = open_browser(node.url(1)).log_in(node.admin)
-    page.go(f"#/board/{story.name}", ".board .warning", story.warning)
-    assert not page.texts(".board .ask, .board .behind")
+    page.go(f"#/board/{story.name}", ".board .offer", "ago by admin: <b>ssl</b> has the licence https://a.example/7")
+    assert not page.texts("main a[href*='a.example'], .board .ask, .board .behind")
     page.go(f"#/ask/{story.name}/test/{story.dev}:1.1", ".list li", story.warning)
     assert "Compared with\n1.0" in page.text("main") and not page.texts("main a[href*='a.example']")
     promotion = story.request()

@@ -83,7 +83,8 @@ def test_a_version_is_asked_for_from_the_board(shop, open_browser):
     assert "CHG-7" in page.text("main")
     page.go("#/stage/shop/dev?q=worker", "td", "Already in test")
     assert not page.texts("td a.ask[href^='#/ask']")
-    page.go("#/image/dev/shop/worker:0.9.4", "main a", "Already in test")
+    page.go("#/image/dev/shop/worker:0.9.4", ".next", "Already in test")
+    page.until(".next a", "Change its tags in test")
 
 
 @pytest.mark.slow
@@ -269,8 +270,8 @@ def test_a_mistyped_version_is_withdrawn(shop, open_browser):
     typo = shop.bring("fax", "15.0.0")
     page = page_as(shop, open_browser, "admin")
     page.go(f"#/image/prod/shop/fax@{typo}", ".releases", "prod/shop/fax: current, and the head since revision")
-    page.press("main button", "Withdraw")
-    page.until("dialog .refusal", "has no release before 15.0.0")
+    page.until(".offer", "Cannot be withdrawn: prod/shop/fax has no release before 15.0.0")
+    assert "Withdraw" not in page.texts("main button")
     shop.bring("fax", "1.5.0")
     page.go("#/board/shop?q=fax", "td", "1 other current release")
     page.go(f"#/image/prod/shop/fax@{typo}", ".releases")
