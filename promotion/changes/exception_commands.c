@@ -285,7 +285,8 @@ static bool check_owner(const struct command_context *context, struct pending_ch
                         const struct exception_record *before, struct outcome *outcome)
 {
     const struct exception_record *after = pending->data;
-    const struct setting_reach old = {.pattern = before != NULL ? before->repositories : BYTES_NONE};
+    const struct setting_reach old = {.pattern = before != NULL ? before->repositories
+                                                                : BYTES_NONE};
     const struct setting_reach new = {.pattern = after->repositories};
     const struct setting_change change = {OWNED_EXCEPTION, after->name,
                                           before != NULL ? &old : NULL, &new};

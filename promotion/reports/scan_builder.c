@@ -270,8 +270,7 @@ void scan_builder_add(struct scan_builder *builder, const struct reported_packag
     mention = add_mention(builder, &builder->findings, name);
     mention->package = key;
     mention->severity = (uint8_t)finding->severity;
-    mention->tenths =
-        tenths_of(finding->score);
+    mention->tenths = tenths_of(finding->score);
     mention->is_fixable = finding->is_fixable;
     free(name);
     if (builder->error == OK && builder->findings.n > SCAN_FINDINGS_MAX) {
