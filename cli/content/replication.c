@@ -138,7 +138,7 @@ const struct cli_command cli_replication_commands[] = {
     {"replication create", "set the number of copies for some repositories",
      "Usage: caisson replication create PATTERN --copies N [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
-     "The longest matching pattern applies.\n"
+     "The most specific pattern applies, unless a longer one is safer.\n"
      "\n"
      "Example:\n  caisson replication create 'scratch/**' --copies 2\n",
      CLI_SETTING(create, replication, ONE_PATTERN, options)},

@@ -13,6 +13,7 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
@@ -80,14 +81,44 @@ bool replication_setting_next(struct table_cursor *cursor, struct bytes *glob,
     return true;
 }
 
+static bool is_as_safe(const struct replication_setting *a, const struct replication_setting *b)
+{
+    return a->copies >= b->copies && a->write_quorum >= b->write_quorum;
+}
+
+/* Leaves *out alone if no pattern matches. Of equally specific patterns, the safer one counts. */
+static void choose_by_pattern(struct catalog_txn *txn, struct bytes repository,
+                              struct replication_setting *out)
+{
+    struct replication_setting setting, specific = {};
+    size_t longest = 0, highest = 0;
+    struct bytes glob;
+
+    REPLICATION_SETTING_FOR_EACH (glob, setting, txn) {
+        size_t rank = repository_glob_match(glob, repository) ? repository_glob_rank(glob) : 0;
+
+        if (rank > 0 && glob.size > longest) {
+            longest = glob.size;
+            *out = setting;
+        }
+        if (rank > highest || (rank == highest && !is_as_safe(&specific, &setting))) {
+            highest = rank;
+            specific = setting;
+        }
+    }
+    /* Settings have no date, so the choice by length still holds where it is safer: otherwise an
+     * upgrade would delete copies. */
+    if (highest > 0 && is_as_safe(&specific, out) && catalog_level(txn) >= LEVEL_12) {
+        *out = specific;
+    }
+}
+
 void catalog_setting(struct catalog_txn *txn, struct bytes repository,
                      struct replication_setting *out)
 {
     struct table_key key = setting_key(BYTES_NONE);
-    struct replication_setting setting;
     struct remote_record remote;
-    struct bytes value, glob;
-    size_t longest = 0;
+    struct bytes value;
 
     if (remote_of_repository(txn, repository, &remote)) {
         *out = (struct replication_setting){remote.copies, 1};
@@ -101,14 +132,17 @@ void catalog_setting(struct catalog_txn *txn, struct bytes repository,
     if (table_get(txn, TABLE_SETTINGS, table_key_view(&key), &value) == OK) {
         setting_unpack(value, out);
     }
-    if (repository.size == 0) {
-        return;
+    if (repository.size > 0) {
+        choose_by_pattern(txn, repository, out);
     }
-    REPLICATION_SETTING_FOR_EACH (glob, setting, txn) {
-        if (glob.size > longest && repository_glob_match(glob, repository)) {
-            longest = glob.size;
-            *out = setting;
-        }
+}
+
+void settings_upgrade(const struct command_context *context, unsigned former_level)
+{
+    /* Only two patterns can disagree. */
+    if (former_level < LEVEL_12 && catalog_level(context->txn) >= LEVEL_12 &&
+        table_count(context->txn, TABLE_SETTINGS) > 1) {
+        copies_recount(context->txn);
     }
 }
 

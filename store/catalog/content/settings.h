@@ -9,6 +9,7 @@
  * (store/catalog/content/wanted_copies.c). The settings are in the replicated state, so that every
  * node plans with the same numbers. */
 
+struct command_context;
 struct command_id;
 
 constexpr unsigned COPIES_DEFAULT = 3;
@@ -31,10 +32,11 @@ struct replication_setting {
     enum content_store store; /* Other than STORE_DISK: from LEVEL_7 on, with a bucket. */
 };
 
-/* The setting of a repository: that of the longest matching pattern (the first bytewise among
- * equally long ones), or else the cluster's; repository empty: the cluster's. A remote has its own
- * number of copies, and waits for one, because its content can be fetched again. A cache has one
- * copy (store/catalog/content/caches.h). The numbers may exceed the number of members: see
+/* The setting of a repository: that of the most specific matching pattern, or else the cluster's;
+ * repository empty: the cluster's. Below LEVEL_12, the longest pattern applies, and it still does
+ * where it has more copies or a higher quorum. A remote has its own number of copies, and waits for
+ * one, because its content can be fetched again. A cache has one copy
+ * (store/catalog/content/caches.h). The numbers may exceed the number of members: see
  * setting_for_members() and catalog_write_quorum(). */
 void catalog_setting(struct catalog_txn *txn, struct bytes repository,
                      struct replication_setting *out);
@@ -58,6 +60,9 @@ bool catalog_settings_name_bucket(struct catalog_txn *txn);
 /* glob empty: the cluster's setting. copies 0: remove the setting. */
 void command_settings_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes glob, const struct replication_setting *setting);
+
+/* The upgrade of that command's row: at LEVEL_12, another pattern may apply to a repository. */
+void settings_upgrade(const struct command_context *context, unsigned former_level);
 
 /* For the catalog's own files: read a record of TABLE_SETTINGS. */
 void setting_unpack(struct bytes value, struct replication_setting *out);

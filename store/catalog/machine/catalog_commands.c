@@ -7,6 +7,7 @@
 #include "store/catalog/content/lease_holders.h"
 #include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/quota.h"
+#include "store/catalog/content/settings.h"
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/replay.h"
@@ -61,7 +62,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_REPOSITORY_DELETE, "repository.delete", apply_repository_delete, LEVEL_7},
     {COMMAND_HISTORY_MOVE, "history.move", apply_history_move, LEVEL_7},
     {COMMAND_ALIAS_DELETE, "alias.delete", apply_alias_delete, LEVEL_6},
-    {COMMAND_SETTINGS_PUT, "settings.put", apply_settings_put},
+    {COMMAND_SETTINGS_PUT, "settings.put", apply_settings_put, .upgrade = settings_upgrade},
     {COMMAND_ACME_PUT, "acme.put", apply_acme_put, LEVEL_6},
     {COMMAND_SETTINGS_BUNDLE, "settings.bundle", apply_settings_bundle, LEVEL_6},
     {COMMAND_READ_ONLY_PUT, "read-only.put", apply_read_only_put, LEVEL_6},

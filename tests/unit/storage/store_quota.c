@@ -434,6 +434,45 @@ static void test_settings__the_longest_pattern_that_matches_holds(void **)
     fixture_end(&fixture);
 }
 
+static bool is_recounting(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    bool is_due;
+
+    catalog_read(fixture->catalog, &txn);
+    is_due = catalog_copies_are_due(&txn);
+    catalog_read_end(&txn);
+    return is_due;
+}
+
+static void test_settings__an_exact_name_protects_more_than_a_pattern(void **)
+{
+    struct catalog_fixture fixture;
+    struct buffer command = fixture_command();
+    struct command_id id;
+
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_11);
+    assert_int_equal(set(&fixture, "shop/**", 1, 1), OK);
+    assert_int_equal(set(&fixture, "shop/ui", 3, 2), OK);
+    assert_int_equal(set(&fixture, "shop/d*", 3, 2), OK);
+    assert_int_equal(set(&fixture, "pay/**", 3, 2), OK);
+    assert_int_equal(set(&fixture, "pay/a", 1, 1), OK);
+    id = fixture_id(&fixture);
+    command_blob_copies(&command, &id, text_of("node/x"));
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
+    assert_false(is_recounting(&fixture));
+    assert_int_equal(quorum_of(&fixture, "shop/ui"), 1);
+
+    fixture_set_level(&fixture, LEVEL_12);
+    assert_true(is_recounting(&fixture));
+    assert_int_equal(quorum_of(&fixture, "shop/ui"), 2);
+    assert_int_equal(quorum_of(&fixture, "shop/db"), 2);
+    assert_int_equal(quorum_of(&fixture, "shop/api"), 1);
+    assert_int_equal(quorum_of(&fixture, "pay/a"), 2); /* The upgrade takes no copies away. */
+    fixture_end(&fixture);
+}
+
 static void test_settings__what_cannot_be_kept_is_refused(void **)
 {
     struct catalog_fixture fixture;
@@ -544,6 +583,7 @@ int main(void)
         cmocka_unit_test(test_quota__of_all_repositories),
         cmocka_unit_test(test_quota__each_limit_refuses_what_grows_past_it),
         cmocka_unit_test(test_settings__the_longest_pattern_that_matches_holds),
+        cmocka_unit_test(test_settings__an_exact_name_protects_more_than_a_pattern),
         cmocka_unit_test(test_settings__what_cannot_be_kept_is_refused),
         cmocka_unit_test(test_settings__a_small_cluster_does_what_it_can),
         cmocka_unit_test(test_copies__the_repository_that_wants_most_holds),

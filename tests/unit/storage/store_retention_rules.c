@@ -52,6 +52,24 @@ static void test_rules__the_most_specific_one_decides(void **)
     fixture_end(&fixture);
 }
 
+/* Both patterns have seven characters, and the wider rule has the first name. */
+static void test_rules__asterisks_do_not_make_a_pattern_specific(void **)
+{
+    struct catalog_fixture fixture;
+
+    begin(&fixture);
+    fixture_set_level(&fixture, LEVEL_12);
+    put_rule(&fixture, "few", "shop/**", "*", (struct retention_rule){.newest = 1});
+    put_rule(&fixture, "ui", "shop/ui", "*", (struct retention_rule){.keeps_all = true});
+    put_rule(&fixture, "many", "shop/db", "*", (struct retention_rule){.newest = 50});
+    assert_string_equal(rule_of(&fixture, "shop/ui", "1.0"), "ui");
+    assert_string_equal(rule_of(&fixture, "shop/db", "1.0"), "many");
+    assert_string_equal(rule_of(&fixture, "shop/api", "1.0"), "few");
+    put_rule(&fixture, "releases", "**", "v*", (struct retention_rule){.keeps_all = true});
+    assert_string_equal(rule_of(&fixture, "shop/db", "v1"), "releases");
+    fixture_end(&fixture);
+}
+
 /* Set the write rule of a stage, as pipeline.put does. */
 static void apply_stage(const struct command_context *context, struct unpacker *body,
                         struct outcome *)
@@ -140,6 +158,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rules__the_most_specific_one_decides),
+        cmocka_unit_test(test_rules__asterisks_do_not_make_a_pattern_specific),
         cmocka_unit_test(test_rules__reach_a_stage_only_by_its_name),
         cmocka_unit_test(test_rules__that_would_remove_everything_are_refused),
         cmocka_unit_test(test_rules__are_removed_by_name),
