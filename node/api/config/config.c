@@ -8,10 +8,12 @@
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "node/api/bucket/bucket.h"
+#include "node/api/config/abilities.h"
 #include "node/api/config/config_plan.h"
 #include "node/api/config/config_rights.h"
 #include "node/api/config/kinds.h"
 #include "node/api/config/unmatched.h"
+#include "node/api/config/versions.h"
 #include "node/api/forms/documents.h"
 #include "node/api/forms/form.h"
 #include "node/api/forms/yaml_write.h"
@@ -79,6 +81,9 @@ static enum error show_kind(struct api_call *call, const struct config_rights *r
                                  settings, "form", "list", form->list, "about", form->about,
                                  "fields", form_describe(form->fields), "documents", documents,
                                  "yaml", yaml_of(documents));
+        json_object_set_new(
+            call->answer, "versions",
+            versions_of_kind(rights, setting_handlers[i], agreed_time_ms(call->worker)));
         return OK;
     }
     return fail(call->why, ERROR_INVALID,
@@ -178,8 +183,8 @@ static void note_results(struct config_plan *plan, struct bytes body)
 
 static enum error check_body(const json_t *body, struct reason *why)
 {
-    static const char *const allowed[] = {"settings", "prune",    "all_kinds", "skipped",
-                                          "remove",   "revision", "digest",    NULL};
+    static const char *const allowed[] = {"settings", "prune",  "all_kinds", "skipped", "remove",
+                                          "revision", "digest", "expect",    NULL};
     static const char place[] = "the request";
     struct bytes digest = BYTES_NONE;
     int64_t revision = 0;
@@ -363,7 +368,8 @@ static enum error make_checked_plan(const struct api_call *call, const json_t *b
     enum error error;
 
     config_rights_open(&rights, call->exchange, call->txn);
-    error = config_plan_make(&rights, &request, &applying->plan, why);
+    error = versions_check(&rights, body, request.now_ms, why);
+    error = error != OK ? error : config_plan_make(&rights, &request, &applying->plan, why);
     applying->has_revision = json_object_get(body, "revision") != NULL;
     if (error == OK && applying->has_revision) {
         error = config_plan_check_rights(&applying->plan, &rights, why);
@@ -582,6 +588,8 @@ const struct route routes_config[] = {
               .state_release = applying_release, .reads_first = true, .change = config_apply,
               .refused = config_refused, .tried = config_tried, .waits_for_all = true,
               .view = config_show_plan),
+    API_ROUTE(HTTP_GET_, "/api/v1/config/abilities", ACCESS_LOGIN, .check = owned_check_online,
+              .view = abilities_show, .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/unmatched-patterns", ACCESS_ADMIN, .view = unmatched_list,
               .is_long = true),
     {},

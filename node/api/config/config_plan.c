@@ -658,12 +658,7 @@ static void plan_proposal(void *data, const struct setting_proposal *proposal)
         add_withdrawal(planning, proposal);
         return;
     }
-    json_array_append_new(
-        planning->plan->waiting,
-        json_pack("{s:s, s:o, s:o, s:o, s:o}", "kind", proposal->handler->kind->list, "name",
-                  json_of_text(proposal->name), "author", json_of_text(proposal->author),
-                  "pipeline", json_of_text(proposal->pipeline), "revision",
-                  json_of_digest(&proposal->revision)));
+    json_array_append_new(planning->plan->waiting, proposal_json(proposal));
 }
 
 /* --- members that leave groups ---------------------------------------------------------------- */

@@ -12,6 +12,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/config/lead_commands.h"
 #include "store/catalog/glob_pairs.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
 
@@ -43,6 +44,11 @@ bool config_rights_manage(const struct config_rights *rights, struct bytes owner
 {
     return rights->is_auditor ? owner_reader_sees_owner(&rights->reader, owner)
                               : may_change(rights, owner);
+}
+
+bool config_rights_review_team(const struct config_rights *rights)
+{
+    return owner_rights_exist(&rights->view, ACTION_AUDIT);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -127,6 +133,26 @@ static void add_own_pattern(void *data, struct bytes glob, unsigned actions)
     if ((actions & own->action) != 0) {
         names_add(&own->names, glob);
     }
+}
+
+json_t *config_rights_led_owners(const struct config_rights *rights)
+{
+    struct own_patterns own = {ACTION_ADMIN};
+    json_t *owners = json_array();
+    struct reason unused;
+
+    if (catalog_level(rights->txn) >= LEVEL_12) {
+        access_view_patterns(&rights->view, add_own_pattern, &own);
+    }
+    for (size_t i = 0; i < own.names.n; i++) {
+        struct bytes pattern = names_at(&own.names, i);
+
+        if (owner_check_form(pattern, &unused) == OK && may_change(rights, pattern)) {
+            json_array_append_new(owners, json_of_text(pattern));
+        }
+    }
+    free(own.names.more);
+    return owners;
 }
 
 struct fit {

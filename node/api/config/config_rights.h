@@ -32,6 +32,11 @@ void config_rights_close(struct config_rights *rights);
 
 /* May the caller's plan remove the settings of this owner? Empty: those of the cluster. */
 bool config_rights_manage(const struct config_rights *rights, struct bytes owner);
+/* Does the caller have audit on all of any pattern? */
+bool config_rights_review_team(const struct config_rights *rights);
+/* A new list with the patterns of the caller's admin grants whose settings the caller can change as
+ * a lead. */
+json_t *config_rights_led_owners(const struct config_rights *rights);
 /* For a document whose setting is not in owned_list(). *out is a new object if the caller may read
  * the setting all the same, and NULL if the caller may know that there is none. Otherwise
  * ERROR_DENIED, whatever the setting contains. */

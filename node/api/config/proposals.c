@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "node/api/config/config_rights.h"
 #include "node/api/config/kinds.h"
+#include "node/api/setting.h"
 #include "promotion/changes/vote.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
@@ -58,4 +59,12 @@ void proposals_walk(const struct config_rights *rights, uint64_t now_ms,
             json_decref(pipelines);
         }
     }
+}
+
+json_t *proposal_json(const struct setting_proposal *proposal)
+{
+    return json_pack("{s:s, s:o, s:o, s:o, s:o}", "kind", proposal->handler->kind->list, "name",
+                     json_of_text(proposal->name), "author", json_of_text(proposal->author),
+                     "pipeline", json_of_text(proposal->pipeline), "revision",
+                     json_of_digest(&proposal->revision));
 }

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 
+#include <jansson.h>
 #include <stdint.h>
 
 /* The changes of pipelines, exceptions and retention rules that wait for a vote, as a plan needs
@@ -24,5 +25,7 @@ struct setting_proposal {
 /* Visit those that the caller may read. */
 void proposals_walk(const struct config_rights *rights, uint64_t now_ms,
                     void (*visit)(void *data, const struct setting_proposal *proposal), void *data);
+/* {"kind", "name", "author", "pipeline", "revision"}. The caller owns it. */
+json_t *proposal_json(const struct setting_proposal *proposal);
 
 #endif

@@ -49,10 +49,11 @@ static enum error quota_list(struct api_call *call)
              is_used(quota.used.tags, quota.max_tags, percent)) &&
             setting_is_visible(&viewer, ACTIONS_PUSH, glob)) {
             json_array_append_new(
-                list, json_pack("{s:o, s:o, s:o, s:I, s:I}", "repositories", json_of_text(glob),
-                                "max_bytes", maximum(quota.max_bytes), "max_tags",
-                                maximum(quota.max_tags), "bytes", (json_int_t)quota.used.bytes,
-                                "tags", (json_int_t)quota.used.tags));
+                list, json_pack("{s:o, s:o, s:o, s:I, s:I, s:b}", "repositories",
+                                json_of_text(glob), "max_bytes", maximum(quota.max_bytes),
+                                "max_tags", maximum(quota.max_tags), "bytes",
+                                (json_int_t)quota.used.bytes, "tags", (json_int_t)quota.used.tags,
+                                "is_cache", catalog_has_cache(call->txn, glob)));
         }
     }
     call->answer = json_pack("{s:o, s:b}", "quotas", list, "is_complete", !viewer.is_cut);

@@ -32,10 +32,13 @@ static enum error cache_list(struct api_call *call)
     CACHE_FOR_EACH (glob, since_ms, call->txn) {
         if (catalog_quota(call->txn, glob, &quota) == OK) {
             json_array_append_new(
-                list, json_pack("{s:o, s:I, s:I, s:I, s:o}", "repositories", json_of_text(glob),
-                                "max_bytes", (json_int_t)quota.max_bytes, "bytes",
-                                (json_int_t)quota.used.bytes, "tags", (json_int_t)quota.used.tags,
-                                "since", stamp_json(call->txn, since_ms)));
+                list,
+                json_pack("{s:o, s:I, s:o, s:I, s:I, s:o}", "repositories", json_of_text(glob),
+                          "max_bytes", (json_int_t)quota.max_bytes, "max_tags",
+                          quota.max_tags == QUOTA_NONE ? json_null()
+                                                       : json_integer((json_int_t)quota.max_tags),
+                          "bytes", (json_int_t)quota.used.bytes, "tags",
+                          (json_int_t)quota.used.tags, "since", stamp_json(call->txn, since_ms)));
         }
     }
     call->answer = json_pack("{s:o}", "caches", list);

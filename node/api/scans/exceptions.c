@@ -137,6 +137,7 @@ static json_t *list_pending(struct api_call *call)
             object = named_settings(&exception);
             json_object_set_new(object, "author", json_of_text(pending.change.author));
             json_object_set(object, "pipelines", pipelines);
+            json_object_set_new(object, "revision", json_of_digest(&pending.change.revision));
             json_array_append_new(list, object);
         }
         json_decref(pipelines);

@@ -83,9 +83,9 @@ static enum error of_remote(struct api_call *call, const struct query *query)
 {
     struct remote_record remote;
 
-    if (!exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE)) {
+    if (!totals_are_visible(call->exchange, call->txn)) {
         return fail(call->why, ERROR_DENIED,
-                    "only administrators may see the statistics of remotes");
+                    "the statistics of remotes require the permission audit:**");
     }
     if (catalog_remote(call->txn, query->name, &remote) != OK) {
         return fail(call->why, ERROR_NOT_FOUND,

@@ -223,6 +223,7 @@ static const struct expected {
     {GET, "/api/v1/quotas", ACCESS_LOGIN}, /* Those that count where the caller may push. */
     {PUT | DELETE, "/api/v1/quotas", ACCESS_ADMIN},
     {GET | POST, "/api/v1/config", ACCESS_REVIEW},
+    {GET, "/api/v1/config/abilities", ACCESS_LOGIN}, /* The caller's own. */
     {GET, "/api/v1/sites", ACCESS_STATUS},
     {GET, "/api/v1/sites/{site}", ACCESS_STATUS},
     {PUT | DELETE, "/api/v1/sites/{site}", ACCESS_ADMIN},
@@ -256,7 +257,7 @@ static const struct expected {
     {PUT | DELETE, "/api/v1/retention/{retention}", ACCESS_OWNER},
     {GET | POST, "/api/v1/retention-preview", ACCESS_REVIEW},
     {POST, "/api/v1/retention-preview/batch", ACCESS_REVIEW},
-    /* On the next route, only administrators see the statistics of remotes. */
+    /* On the next route, the statistics of remotes need audit on the cluster. */
     {GET, "/api/v1/statistics", ACCESS_LOGIN},
     {GET, "/api/v1/scans", ACCESS_LOGIN},
     {POST, "/api/v1/scans/next", ACCESS_LOGIN},
