@@ -1,16 +1,26 @@
-/* One setting: #/setting/remote/hub changes or deletes it, #/setting/remote makes a new one. */
+/* One setting: #/setting/remote/hub shows, changes or deletes it, #/setting/remote makes a new one. */
 
 import {address, link} from './addresses.js';
-import {call, get, Refusal} from './calls.js';
-import {button, copyable, folded, form} from './controls.js';
-import {act, say, sentence, warningLines, whyNot} from './decisions.js';
-import {confirmAction} from './dialog.js';
-import {h, heading, onlyThere, path, table} from './elements.js';
-import {bytes, code, count} from './formats.js';
-import {settingInputs, settingLabel, settingOf, settingText} from './setting_form.js';
-import {SETTING_KINDS} from './settings.js';
+import {get, Refusal} from './calls.js';
+import {button, form, unavailable} from './controls.js';
+import {facts, h, heading, path} from './elements.js';
+import {settingInputs, settingOf} from './setting_form.js';
+import {SETTING_KINDS} from './setting_kinds.js';
+import {foldedAnswer, retentionPreview, settingCells, settingYaml, waitingSettingLines} from './setting_parts.js';
+import {reviewSetting} from './setting_review.js';
+import {look, visit} from './visit.js';
 
-const PREVIEW_TAGS = 20;
+/**
+ * @typedef {Object} OpenedSetting
+ * @property {string} noun
+ * @property {string} name empty for a new one
+ * @property {string} list of its kind in the API
+ * @property {any[]} fields their description
+ * @property {?string} version null if it does not exist
+ * @property {Object<string, any>} stored as the API has it; empty if it does not exist
+ * @property {Object<string, any>} given the same, spelled as in files
+ * @property {string} [yaml]
+ */
 
 /* By place: a form keeps the state that it was opened with, so that the changes of others are noticed. */
 const openedSettings = new WeakMap();
@@ -18,181 +28,107 @@ const openedSettings = new WeakMap();
 /** @type {import('./views.js').View} */
 export const setting = {
     menu: 'settings',
-    follows: [],
+    follows: ['quotas', 'access'],
     async load(place) {
-        if (!openedSettings.has(place)) {
-            const [noun, ...name] = place.rest.split('/');
+        const [noun, ...rest] = place.rest.split('/'), name = rest.join('/');
 
-            openedSettings.set(place, await loadSetting(noun, name.join('/'), place.query));
+        if (!Object.hasOwn(SETTING_KINDS, noun)) {
+            throw new Refusal(404, {message: 'there is no such kind of setting'});
         }
-        await get('session'); /* An ended login is noticed before the reader saves. */
-        return openedSettings.get(place);
+        const [current, abilities] =
+            await Promise.all([loadSetting(noun, name), get('config/abilities', {kind: noun})]);
+        const able = abilities.settings.find((one) => one.name === name);
+        const opened = openedSettings.get(place) ?? current;
+
+        if (name === '' && !abilities.kinds[noun]?.may_create) {
+            throw new Refusal(403, {message: `you may not create ${SETTING_KINDS[noun].title.toLowerCase()}`});
+        }
+        if (name !== '' && !opened.version) {
+            throw new Refusal(404, {message: `there is no ${SETTING_KINDS[noun].one} ${name} that you may see`});
+        }
+        /* A form outlasts its setting, so that nothing that was typed is lost. */
+        const hasForm = able ? able.manages && !able.why_not_change : name === '' || openedSettings.has(place);
+
+        if (hasForm) {
+            openedSettings.set(place, opened);
+        }
+        return {opened: hasForm ? opened : current, newest: current.version, abilities, able, hasForm};
     },
-    draw(opened) {
-        const {noun, name, fields, given, yaml} = opened;
+    draw({opened, newest, abilities, able, hasForm}, place) {
+        const {noun, name, yaml} = opened;
         const {title, one, purpose} = SETTING_KINDS[noun];
-        const review = (typed) => { reviewSetting(opened, typed.name.trim(), settingOf(fields, given, typed)); };
 
         return [
             path(link('#/settings', 'Settings'), link(address('settings', '', {tab: noun}), title)),
-            heading(name || `New ${one}`, name !== '' && button('Delete', () => reviewSetting(opened, name), 'danger')),
-            h('p', {class: 'soft'}, purpose, noun !== 'exception' && /* It has none of these. */
+            heading(name || `New ${one}`, able?.manages && settingControls(opened, able)),
+            h('p', {class: 'soft'}, purpose, hasForm && noun !== 'exception' && /* It has none of these. */
                 ' Separate the items of a list with commas. Write durations like 12h or 30d, and sizes like 20GiB.'),
+            waitingSettingLines(one, abilities.waiting.filter((change) => change.name === name)),
+            newest !== opened.version && outdatedSettingLine(place, one, newest === null),
             h('div', {class: 'setting'},
-                form('setting', 'Review changes', review, settingInputs(noun, fields, given)),
-                yaml && h('div', {}, h('h2', {}, 'As YAML'), settingYaml(yaml, 'caisson apply -f FILE'),
+                hasForm ? settingForm(opened, abilities, place.query) : settingValues(opened, able),
+                yaml && h('div', {}, h('h2', {}, 'As YAML'),
+                    hasForm ? settingYaml(yaml, 'caisson apply -f FILE') : h('pre', {}, yaml),
                     noun === 'retention' &&
                         foldedAnswer('What it would remove now', () => retentionPreview({retention: name}))))
         ];
     }
 };
 
-async function loadSetting(noun, name, query) {
-    if (!Object.hasOwn(SETTING_KINDS, noun)) {
-        throw new Refusal(404, {message: 'there is no such kind of setting'});
-    }
-    const {form: {fields}, documents, yaml} = await get('config', {kind: noun});
+/** @returns {Promise<OpenedSetting>} */
+async function loadSetting(noun, name) {
+    const {form: {list, fields}, settings: lists, documents, yaml, versions} = await get('config', {kind: noun});
     const at = documents.findIndex((one) => one.name === name);
 
-    if (name !== '' && at < 0) {
-        throw new Refusal(404, {message: `there is no ${SETTING_KINDS[noun].one} ${name}`});
-    }
-    const proposed = noun === 'exception' ? {repositories: query.repositories} : {}; /* From a blocked promotion. */
-
-    return {noun, name, fields, given: documents[at] ?? proposed, yaml: yaml[at]};
+    return {noun, name, list, fields, version: at < 0 ? null : versions[name], given: documents[at] ?? {},
+        stored: lists[list].find((one) => one[fields[0].api] === name) ?? {}, yaml: yaml[at]};
 }
 
-/* --- changing ----------------------------------------------------------------------------------------------------- */
-
-/* Shows the difference, and then makes exactly that. Without wanted, the setting is deleted. */
-function reviewSetting(opened, name, wanted) {
-    const {noun} = opened;
-    const verb = !wanted ? 'Delete' : opened.name ? 'Save' : 'Create';
-    let request;
-
-    confirmAction({
-        title: `${verb} the ${SETTING_KINDS[noun].one} ${name}?`,
-        verb,
-        isDestructive: !wanted,
-        async preview() {
-            request = await settingRequest(opened, name, wanted);
-            const {changes, digest, patterns = []} = await call('POST', 'config?as=documents',
-                {...request, revision: undefined});
-
-            if (changes.length === 0) {
-                throw new Refusal(400, {message: 'nothing would change'});
-            }
-            request = {...request, digest};
-            const trial = await call('POST', 'dry-run/config', request), {waits} = trial;
-
-            return [
-                changes.map((change) => settingDifference(change, changes.length > 1)),
-                noun === 'retention' && await retentionPreview(wanted ? {} : {without: name}, wanted),
-                patterns.map(({message}) => h('p', {class: 'wait'}, message)),
-                warningLines(trial),
-                waits && h('p', {class: 'wait'}, `This change needs approval in the pipeline ${waits.pipeline}.`)
-            ];
-        },
-        async action() {
-            const answer = await act('POST', 'config', request);
-            const waits = answer?.changes.find((one) => one.waits)?.waits;
-
-            if (answer) {
-                /* After the listener of main.js, which empties the notice. */
-                addEventListener('hashchange', () => say(waits ? sentence(waits.message) : 'Done.',
-                    waits ? 'wait' : 'good'), {once: true});
-                location.hash = address('settings', '', {tab: noun});
-            }
-            return answer;
-        }
-    });
-}
-
-/* The body for POST /config. With the digest of its plan, the API refuses it if the changes are no longer those. */
-async function settingRequest({noun, yaml: before}, name, wanted) {
-    const {revision, settings: lists, form: {list, fields}, documents, yaml} = await get('config', {kind: noun});
-
-    if (yaml[documents.findIndex((one) => one.name === name)] !== before) {
-        throw new Refusal(409, {message: before
-            ? 'someone else has changed it since you opened it. Reload the page to see the current values'
-            : `there is already a ${SETTING_KINDS[noun].one} ${name}. Choose another name, or edit the existing one`});
-    }
-    if (wanted) {
-        return {revision, settings: {[list]: [wanted]}};
-    }
-    /* Pruning stops at owners, and nodes that have no owners do not know remove. */
-    return lists[list].some((one) => one.owner) ? {revision, settings: {}, remove: {[list]: [name]}}
-        : {revision, prune: true, settings: {[list]: lists[list].filter((one) => one[fields[0].api] !== name)}};
-}
-
-/* {keep: {newest: 5}} becomes {'Keep: newest': '5'}. */
-function settingCells(members) {
-    return Object.fromEntries(Object.entries(members ?? {}).flatMap(([key, value]) => (value?.constructor === Object
-        ? Object.entries(value).map(([inner, one]) => [`${settingLabel(key)}: ${inner}`, settingText(one)])
-        : [[settingLabel(key), settingText(value)]])));
-}
-
-function settingDifference({kind, name, before, after}, isOneOfSeveral) {
-    const sides = [before, after].filter(Boolean).map(settingCells);
-    const labels = Object.keys(Object.assign({}, ...sides))
-        .filter((label) => sides.length === 1 || sides[0][label] !== sides[1][label]);
-
+function settingControls(opened, {why_not_change: whyNotChange, why_not_delete: whyNotDelete}) {
     return [
-        isOneOfSeveral && h('p', {}, h('b', {}, `${settingLabel(kind)}: ${name}`)),
-        table(['setting', before && 'now', after && 'new'].filter(Boolean), labels.map((label) =>
-            [label, ...sides.map((side) => side[label] ?? h('span', {class: 'soft'}, 'not set'))]), 'difference')
+        SETTING_KINDS[opened.noun].control?.(opened.name),
+        !whyNotChange && (whyNotDelete ? unavailable('Delete', whyNotDelete)
+            : button('Delete', () => reviewSetting(opened, opened.name), 'danger'))
     ];
 }
 
-/* --- parts of both views of settings ------------------------------------------------------------------------------ */
+/* The redraw keeps the fields that the reader has touched (keep.js). */
+function outdatedSettingLine(place, one, isDeleted) {
+    const update = () => {
+        openedSettings.delete(place);
+        look(visit);
+    };
 
-/**
- * The first tags that retention would remove now.
- * @param {Object<string, string>} query of /retention-preview
- * @param {Object} [rule] as if it were saved
- */
-export async function retentionPreview(query, rule) {
-    const {remove, tags, removes, bytes: freed, is_complete: isComplete} = await call(rule ? 'POST' : 'GET',
-        `retention-preview?${new URLSearchParams({...query, n: String(PREVIEW_TAGS)})}`, rule);
-    const repositories = [...new Set(remove.map((one) => one.repository))];
-    const tagsOf = (name) => remove.filter((one) => one.repository === name).map((one) => one.tag).join(', ');
-
-    return [
-        h('p', {class: tags > 0 && 'wait'}, rule || query.without ? 'Retention then removes ' : 'This removes ',
-            !isComplete && 'at least ', count(tags, 'tag'),
-            rule && removes < tags && ` (${removes.toLocaleString()} by this rule)`,
-            tags > 0 && `, and frees ${bytes(freed)}`, '.'),
-        remove.length > 0 &&
-            table(['repository', 'tags'], repositories.map((name) => [name, tagsOf(name)]), 'difference'),
-        tags > remove.length && h('p', {class: 'soft'}, `These are the first ${remove.length}.`)
-    ];
+    return h('p', {class: 'setting-conflict wait', role: 'status'},
+        `Someone else has ${isDeleted ? 'deleted' : 'changed'} this ${one} since you opened it. `,
+        !isDeleted && button('Load their changes, and keep my edits', update));
 }
 
-/**
- * @param {string} yaml
- * @param {string} command that reads or writes it
- */
-export function settingYaml(yaml, command) {
-    return [h('pre', {}, yaml), copyable(command), h('p', {class: 'after soft'},
-        'If you keep your settings in Git, change them there. Otherwise the next ', code('caisson apply'),
-        ' reverts the changes that you make here.')];
+function settingValues({given}, able) {
+    return h('div', {},
+        facts(...Object.entries(settingCells(given)).filter(([label]) => label !== 'Kind')),
+        able?.why_not_change && h('p', {class: 'after'}, unavailable('Change or delete', able.why_not_change)));
 }
 
-/**
- * Like folded(), for what is costly: it asks each time that it is opened.
- * @param {string} title
- * @param {() => Promise<any[]>} load
- */
-export function foldedAnswer(title, load) {
-    const answer = h('div', {});
-    const details = folded(title, answer);
-    const refused = (error) => [h('p', {class: 'bad'}, whyNot(error))];
+function settingForm(opened, abilities, query) {
+    const {noun, name, given, stored} = opened;
+    const {reserved_fields: reserved, may_choose_owner: mayChooseOwner, owners} = abilities;
+    const fields = opened.fields.filter((one) => !reserved.includes(one.name))
+        .map((one) => (one.name === 'owner' && !mayChooseOwner ? leadsOwnerField(one, name, owners) : one));
+    const review = (typed) => { reviewSetting(opened, typed.name.trim(), settingOf(fields, given, stored, typed)); };
 
-    details.addEventListener('toggle', async () => {
-        if (details.open) {
-            answer.replaceChildren(h('p', {class: 'soft'}, 'Loading…'));
-            answer.replaceChildren(...onlyThere(await load().catch(refused)));
-        }
-    });
-    return details;
+    return form('setting', 'Review changes', review,
+        settingInputs(noun, fields, name ? given : proposedSetting(noun, owners, query)));
+}
+
+function leadsOwnerField(described, name, owners) {
+    return name || owners.length === 1 ? {...described, isFixed: true, hint: 'Only an administrator can change it'}
+        : {...described, words: owners.join(' '), hint: 'The team that manages it'};
+}
+
+/* The first values of a new setting. query: a blocked promotion names the repositories of its exception. */
+function proposedSetting(noun, owners, query) {
+    const owner = owners.length === 1 ? owners[0] : undefined;
+
+    return {owner, repositories: {exception: query.repositories, webhook: owner}[noun]};
 }

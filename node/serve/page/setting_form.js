@@ -16,8 +16,13 @@ const SETTING_HINTS = {
     name: 'You cannot change the name later',
     direct: 'If this is off, only promotions can use the images of this remote',
     paused: 'Events are queued while the webhook is paused',
-    url: 'The URL of the receiver. After you save it, only its host is shown'
+    url: 'The URL of the receiver. After you save it, only its host is shown',
+    owner: 'The team that manages it, as a pattern such as */shop/**. Without one, only administrators do'
 };
+/* What the empty entry of a choice means. */
+const EMPTY_CHOICES = {preset: 'detect from the upstream URL', owner: 'the one that fits its repositories'};
+/* The API keeps the stored value of these fields if they are omitted, so emptying one must state the default. */
+const KEPT_FIELDS = ['deny', 'owner', 'undo'];
 /* For kinds with many fields: the ones that are always shown. */
 const MAIN_FIELDS = {remote: ['name', 'preset', 'upstream', 'credentials']};
 
@@ -44,7 +49,7 @@ export function settingText(value) {
 /**
  * The content of a setting's form. Rarely used fields are folded away, unless they have a value.
  * @param {string} noun
- * @param {any[]} fields their description
+ * @param {any[]} fields their description; the view may add a hint, and isFixed for one that is read-only
  * @param {Object<string, any>} given
  */
 export function settingInputs(noun, fields, given) {
@@ -76,59 +81,75 @@ function settingField(described, value, name) {
     return h('div', {},
         described.type === 'bool' ? h('label', {class: 'tick'}, input, label) : h('label', {}, label, input),
         h('small', {id: `about-${name}`},
-            (described.api !== 'repositories' && SETTING_HINTS[name]) || described.about));
+            described.hint || (described.api !== 'repositories' && SETTING_HINTS[name]) || described.about));
 }
 
-function settingInput({type, about, words, default: usual}, value, attributes) {
-    const text = settingText(value), noWord = attributes.name === 'preset' ? 'detect from the upstream URL' : 'none';
+function settingInput({type, about, words, isFixed, default: usual}, value, attributes) {
+    const text = settingText(value);
 
     if (type === 'bool') {
         return h('input', {...attributes, type: 'checkbox', checked: value ?? usual});
     }
     if (type === 'text' && words) {
-        return h('select', attributes, [...usual ? [] : [''], ...words.split(' ')].map((word) =>
-            h('option', {value: word, selected: word === (value ?? usual)}, word || noWord)));
+        const chosen = value ?? usual ?? '';
+
+        return h('select', attributes, [...new Set([...usual ? [] : [''], ...words.split(' '), chosen])].map((word) =>
+            h('option', {value: word, selected: word === chosen},
+                word || (EMPTY_CHOICES[attributes.name] ?? 'none'))));
     }
     if (about.includes('PEM')) {
         return h('textarea', {...attributes, rows: 4, spellcheck: 'false'}, text);
     }
     return h('input', {...attributes, value: text, autocomplete: 'off', spellcheck: 'false',
         placeholder: attributes.name === 'claims' ? '{"team": ["shop/**"]}' : settingText(usual || ''),
-        required: attributes.name === 'name', readonly: attributes.name === 'name' && value !== undefined});
+        required: attributes.name === 'name',
+        readonly: isFixed || (attributes.name === 'name' && value !== undefined)});
 }
 
 /**
- * The object for the API. What was not touched stays exactly as it is, and what is empty has its default.
- * @param {any[]} fields their description
+ * The object for the API: the stored one, with the fields that the reader has changed. So it keeps what the form does
+ * not show, or cannot show exactly. An emptied field has its default.
+ * @param {any[]} fields the description of those in the form
  * @param {Object<string, any>} given the document that the form began with
+ * @param {Object<string, any>} stored the same, as the API has it
  * @param {Object<string, string>} typed
  * @param {string} [prefix]
  * @returns {Object<string, any>}
  */
-export function settingOf(fields, given, typed, prefix = '') {
-    return Object.fromEntries(fields.map((one) => {
+export function settingOf(fields, given, stored, typed, prefix = '') {
+    const changed = fields.map((one) => {
         const name = prefix + one.name;
-        const inner = one.fields && settingOf(one.fields, given[one.name] ?? {}, typed, `${name}.`);
+        const inner = one.fields &&
+            settingOf(one.fields, given[one.name] ?? {}, stored[one.api] ?? {}, typed, `${name}.`);
 
         if (inner) {
             return [one.api, Object.keys(inner).length > 0 ? inner : undefined];
         }
-        return [one.api, settingValue(one, given[one.name], typed[name])];
-    }).filter(([, value]) => value !== undefined));
+        return [one.api,
+            isAsGiven(one, given[one.name], typed[name]) ? stored[one.api] : settingValue(one, typed[name])];
+    });
+
+    return Object.fromEntries(Object.entries({...stored, ...Object.fromEntries(changed)})
+        .filter(([, value]) => value !== undefined));
+}
+
+function isAsGiven({type, words, default: usual}, before, typed) {
+    /* Inputs drop line breaks, and text areas convert them. */
+    const plain = (text) => text.replace(/[\r\n]/g, '').trim();
+
+    return type === 'bool' ? (typed !== undefined) === Boolean(before ?? usual)
+        : plain(typed) === plain(settingText(type === 'text' && words ? before ?? usual : before));
 }
 
 /* What does not fit the type is sent as text, so that the API says what is wrong with it. */
-function settingValue({name, type, default: usual}, before, typed) {
+function settingValue({name, type, default: usual}, typed) {
     if (type === 'bool') {
         return typed === undefined && usual === undefined ? undefined : typed !== undefined;
     }
     const text = typed.trim();
 
-    if (text === settingText(before).trim()) {
-        return before;
-    }
     if (text === '') {
-        return name === 'deny' ? [] : undefined; /* The API would keep an omitted one. */
+        return KEPT_FIELDS.includes(name) ? usual : undefined;
     }
     if (type === 'texts') {
         return text.split(/[\s,]+/).filter(Boolean);

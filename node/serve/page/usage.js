@@ -17,7 +17,7 @@ export const usage = {
         const [total, pulled, largest, {remotes}] = await Promise.all([
             me.sees_totals ? loadStatistics(place, 'cluster') : null,
             topRepositories('pulls', 'pulls'), topRepositories('size', 'bytes'),
-            me.administrator ? get('remotes') : {remotes: []}]);
+            me.sees_totals ? get('remotes') : {remotes: []}]);
         const names = remotes.map((one) => one.name);
         const remote = names.includes(place.query.remote) ? place.query.remote : names[0];
 
