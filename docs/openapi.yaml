@@ -1600,7 +1600,7 @@ paths:
       tags: [Settings]
       x-caisson-right: review
       parameters:
-        - {name: kind, in: query, schema: {type: string}, description: 'Only this kind, such as remote, with form, documents and yaml. Not pipeline or gc'}
+        - {name: kind, in: query, schema: {type: string}, description: 'Only this kind, such as remote, with form, documents, yaml and versions. Not pipeline or gc'}
       responses:
         '200':
           description: The settings, without passwords and keys
@@ -1625,6 +1625,7 @@ paths:
                         description: 'Each has name (in documents), api (in settings), type and about, and may have default, words and fields'
                   documents: {type: array, items: {type: object}, description: As caisson apply reads them}
                   yaml: {type: array, items: {type: string}, description: 'Each document, as caisson config export writes it'}
+                  versions: {type: object, additionalProperties: {type: string}, description: "By name, for expect. A version changes with the setting, its owner, the hidden part of its URL, and its changes that wait for a vote. It does not cover the secrets of directories and issuers"}
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Compare settings with the cluster's settings, or apply them
@@ -1647,6 +1648,7 @@ paths:
                 revision: {type: integer, description: "The value from an earlier response. With it, the changes are applied atomically. Without it, they are only shown"}
                 digest: {type: string, description: 'That of the plan. With it, the request succeeds if the changes are still the same, even if revision is outdated'}
                 remove: {type: object, description: 'By list, the names of settings to remove, as in {"groups": ["web"]}'}
+                expect: {type: object, description: 'By list and name, the version that a setting must still have, or null if it must not exist, as in {"webhooks": {"chat": null}}. Otherwise the response is 409'}
                 skipped: {type: object, description: 'Like settings. They are not applied, but their owners count for prune'}
       responses:
         '200':
@@ -1691,6 +1693,49 @@ paths:
             response
           content: {application/json: {schema: {type: object, required: [revision, changes]}}}
         '409': {$ref: '#/components/responses/Errors'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/config/abilities:
+    get:
+      summary: Get what you can do with the settings that the web UI has forms for
+      operationId: getConfigAbilities
+      tags: [Settings]
+      x-caisson-right: login
+      parameters:
+        - {name: kind, in: query, schema: {type: string, enum: [remote, mirror, virtual, retention, quota, cache, webhook, scanner, exception]}, description: 'Adds settings, waiting and reserved_fields for this kind'}
+      responses:
+        '200':
+          description: Your abilities
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [kinds, reviews_all, may_choose_owner, owners]
+                properties:
+                  kinds:
+                    type: object
+                    description: The kinds that you can list
+                    additionalProperties:
+                      type: object
+                      required: [may_review, may_create]
+                      properties:
+                        may_review: {type: boolean, description: You can export settings of this kind}
+                        may_create: {type: boolean}
+                  reviews_all: {type: boolean, description: You can read all settings of the cluster}
+                  may_choose_owner: {type: boolean, description: 'You can give a setting any owner, or none'}
+                  owners: {type: array, items: {type: string}, description: 'If you cannot, the owners that you lead'}
+                  settings:
+                    type: array
+                    description: The settings that you can export
+                    items:
+                      type: object
+                      required: [name, manages]
+                      properties:
+                        name: {type: string}
+                        manages: {type: boolean, description: 'You are an administrator, or a lead of its owner'}
+                        why_not_change: {type: string, description: Present if you manage it but cannot change it}
+                        why_not_delete: {type: string, description: Present if you manage it but cannot delete it}
+                  waiting: {type: array, items: {type: object, required: [kind, name, author, pipeline, revision]}, description: The changes that wait for a vote}
+                  reserved_fields: {type: array, items: {type: string}, description: The fields that you cannot set}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/read-only:
     get:
@@ -2016,7 +2061,7 @@ paths:
                   pending:
                     type: array
                     description: New and changed exceptions that wait for a vote; only for voters, and for those who may read the team's settings
-                    items: {type: object, required: [name, vulnerability, repositories, until, reason, author, pipelines]}
+                    items: {type: object, required: [name, vulnerability, repositories, until, reason, author, pipelines, revision]}
                   is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/exceptions/{exception}:
@@ -2124,7 +2169,7 @@ paths:
     get:
       summary: Get statistics over time for the cluster, a remote or a pipeline
       description: >-
-        The statistics of the cluster require `audit`, and those of remotes `admin`. Those of a pipeline are for callers
+        The statistics of the cluster and of remotes require `audit`. Those of a pipeline are for callers
         who see the pipeline. Nodes report their counts once a minute, and the queried node reports within a second.
         Counts that a node has not reported when it stops are lost.
       operationId: getStatistics
@@ -5227,6 +5272,7 @@ paths:
                       properties:
                         repositories: {type: string}
                         max_bytes: {type: integer}
+                        max_tags: {type: integer, nullable: true, description: From the quota with the same pattern}
                         bytes: {type: integer}
                         tags: {type: integer}
                         since: {type: string, format: date-time}
@@ -8170,6 +8216,7 @@ components:
         max_tags: {type: integer, nullable: true}
         bytes: {type: integer, description: The used space}
         tags: {type: integer}
+        is_cache: {type: boolean, description: 'A cache has the same pattern, so images are evicted to make room'}
     RepositoryTags:
       type: object
       required: [name, tags]
