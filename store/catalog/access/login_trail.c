@@ -1,7 +1,8 @@
 /* logins.note. Its records in TABLE_LAST_USES:
  *
  *   "w", account -> the stamp of the account's last audit record about wrong passwords
- *   "h", account -> [n, stamp of the last, its address]: those that are held since that record */
+ *   "h", account -> [n, stamp of the last, its address]: those that are held since that record
+ *   "l", account -> the stamp of its last login */
 
 #include "store/catalog/access/login_trail.h"
 
@@ -20,8 +21,9 @@
 
 #include <string.h>
 
-#define RECORDED BYTES_LITERAL("w")
-#define HELD     BYTES_LITERAL("h")
+#define RECORDED  BYTES_LITERAL("w")
+#define HELD      BYTES_LITERAL("h")
+#define LOGGED_IN BYTES_LITERAL("l")
 
 /* A record that is written later than this after its login also says when the login was. */
 constexpr uint64_t LATE_MS = 60 * 1000;
@@ -99,12 +101,25 @@ size_t wrong_passwords_due(struct catalog_txn *txn, uint64_t now_ms,
     return n;
 }
 
+void last_login_show(json_t *object, struct catalog_txn *txn, struct bytes account)
+{
+    struct table_key key = key_of_names(LOGGED_IN, account);
+    uint64_t stamp_ms = number_get(txn, TABLE_LAST_USES, table_key_view(&key));
+
+    if (stamp_ms != 0) {
+        json_object_set_new(object, "last_login", stamp_json(txn, stamp_ms));
+    }
+}
+
 void login_trail_forget(struct catalog_txn *txn, struct bytes account)
 {
-    struct table_key recorded = key_of_names(RECORDED, account), held = key_of_names(HELD, account);
+    const struct bytes kinds[] = {RECORDED, HELD, LOGGED_IN};
 
-    (void)!table_delete(txn, TABLE_LAST_USES, table_key_view(&recorded));
-    (void)!table_delete(txn, TABLE_LAST_USES, table_key_view(&held));
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        struct table_key key = key_of_names(kinds[i], account);
+
+        (void)!table_delete(txn, TABLE_LAST_USES, table_key_view(&key));
+    }
 }
 
 /* --- logins.note: [[event, account, address, time_ms, n], ...] -------------------------------- */
@@ -134,6 +149,25 @@ static struct command_context of_client(const struct command_context *context, s
     client.actor = actor;
     client.from = address;
     return client;
+}
+
+static uint64_t stamp_of_note(const struct command_context *context, const struct login_note *note)
+{
+    return note->time_ms < context->now_ms ? stamp_at(context->txn, note->time_ms)
+                                           : context->stamp_ms;
+}
+
+/* The notes of different nodes may arrive in any order. */
+static void keep_last_login(const struct command_context *context, const struct login_note *note)
+{
+    struct table_key key = key_of_names(LOGGED_IN, note->account);
+    uint64_t stamp_ms = stamp_of_note(context, note);
+    struct user_record user;
+
+    if (catalog_user(context->txn, note->account, &user) == OK &&
+        stamp_ms > number_get(context->txn, TABLE_LAST_USES, table_key_view(&key))) {
+        number_put(context->txn, TABLE_LAST_USES, table_key_view(&key), stamp_ms);
+    }
 }
 
 /* The login is recorded even if its account has been removed since. */
@@ -168,8 +202,7 @@ static void note_wrong(const struct command_context *context, const struct login
 {
     struct catalog_txn *txn = context->txn;
     struct table_key key = key_of_names(HELD, note->account);
-    uint64_t stamp_ms = note->time_ms < context->now_ms ? stamp_at(txn, note->time_ms)
-                                                        : context->stamp_ms;
+    uint64_t stamp_ms = stamp_of_note(context, note);
     struct held held = held_read(txn, &key);
     struct user_record user;
 
@@ -223,6 +256,7 @@ void apply_logins_note(const struct command_context *context, struct unpacker *b
             note_wrong(context, &note);
         } else {
             note_login(context, &note);
+            keep_last_login(context, &note);
         }
     }
     (void)body_check(body, outcome);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 
+#include <jansson.h>
 #include <stdint.h>
 
 /* Logins in the audit trail, from LEVEL_12 on. Each login to the web UI has a record. Anybody can
@@ -36,6 +37,9 @@ bool wrong_passwords_are_held(struct catalog_txn *txn, struct bytes account, uin
  * names are borrowed from the transaction. */
 size_t wrong_passwords_due(struct catalog_txn *txn, uint64_t now_ms,
                            struct login_note out[LOGIN_NOTES_MAX]);
+
+/* Add "last_login" to the API's object for an account, if a login to the web UI is recorded. */
+void last_login_show(json_t *object, struct catalog_txn *txn, struct bytes account);
 
 /* n: at most LOGIN_NOTES_MAX. */
 void command_logins_note(struct buffer *out, const struct command_id *id,
