@@ -28,6 +28,7 @@
 constexpr size_t HASHES_SIZE = (size_t)ROBOT_KEYS_MAX * ROBOT_KEY_HASH_SIZE;
 constexpr unsigned KEY_FIELDS = 4;
 constexpr unsigned ROTATE_FIELDS = 5;
+constexpr unsigned REVOKE_FIELDS = 2;
 
 static_assert(1 + KEY_HOLDERS_MAX * (2 + ACTOR_MAX) <= KEY_HOLDERS_SIZE_MAX, "all holders fit");
 
@@ -449,17 +450,64 @@ static bool give_person(const struct command_context *context, struct bytes robo
     return outcome->error == OK;
 }
 
+/* A rotation without a new key: [robot, hash of the key that ends]. */
+void command_robot_revoke(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          struct bytes robot, struct bytes key_hash)
+{
+    command_begin(out, COMMAND_ROBOT_ROTATE, id, actor);
+    pack_array(out, REVOKE_FIELDS);
+    pack_string(out, robot);
+    pack_bin(out, key_hash);
+}
+
+static void apply_revocation(const struct command_context *context, struct unpacker *body,
+                             struct outcome *outcome)
+{
+    struct kept_key keys[ROBOT_KEYS_MAX];
+    uint8_t others[HASHES_SIZE];
+    struct bytes robot, hash;
+    size_t n, n_others = 0;
+
+    unpack_array_of(body, REVOKE_FIELDS);
+    robot = unpack_string(body, ACTOR_MAX);
+    hash = unpack_bin(body, ROBOT_KEY_HASH_SIZE);
+    if (!body_check(body, outcome)) {
+        return;
+    }
+    n = keep_keys(context->txn, robot, keys);
+    for (size_t i = 0; i < n; i++) {
+        if (!bytes_equal(hash, bytes_of(keys[i].hash, ROBOT_KEY_HASH_SIZE))) {
+            memcpy(others + n_others++ * ROBOT_KEY_HASH_SIZE, keys[i].hash, ROBOT_KEY_HASH_SIZE);
+        }
+    }
+    if (n_others == n) {
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND, "the robot " BYTES_FMT " has no such key",
+                           BYTES_ARG(robot));
+    } else if (n_others == 0) {
+        robot_end_keys(context, robot);
+    } else {
+        key_remove(context->txn, hash.data);
+        table_put(context->txn, TABLE_ROBOTS, robot,
+                  bytes_of(others, n_others * ROBOT_KEY_HASH_SIZE));
+    }
+}
+
 void apply_robot_rotate(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
     struct robot_key key = {.made_ms = context->stamp_ms};
     uint64_t life_ms, overlap_ms;
     struct unpacker ahead = *body;
-    bool names_person = catalog_level(context->txn) >= LEVEL_12 &&
-                        unpack_array(&ahead) > ROTATE_FIELDS;
+    size_t n_fields = catalog_level(context->txn) >= LEVEL_12 ? unpack_array(&ahead)
+                                                              : ROTATE_FIELDS;
+    bool names_person = n_fields > ROTATE_FIELDS;
     struct bytes person;
     struct buffer holders;
 
+    if (n_fields == REVOKE_FIELDS) {
+        apply_revocation(context, body, outcome);
+        return;
+    }
     unpack_array_of(body, ROTATE_FIELDS + names_person);
     key.owner = unpack_string(body, ACTOR_MAX);
     key.hash = unpack_bin(body, ROBOT_KEY_HASH_SIZE);

@@ -60,6 +60,10 @@ void command_robot_rotate(struct buffer *out, const struct command_id *id, struc
 void command_robot_hand_over(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes robot, struct bytes key_hash, struct bytes key_name,
                              uint64_t life_ms, uint64_t overlap_ms, struct bytes person);
+/* From LEVEL_12 on: revokes one key, and leaves the others alone. ERROR_NOT_FOUND: the robot has no
+ * such key. */
+void command_robot_revoke(struct buffer *out, const struct command_id *id, struct bytes actor,
+                          struct bytes robot, struct bytes key_hash);
 /* Removes the robot with its keys. */
 void command_robot_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes robot);
