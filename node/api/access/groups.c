@@ -10,7 +10,9 @@
 #include "node/api/access/external_groups.h"
 #include "node/api/access/leavers.h"
 #include "node/api/access/name_page.h"
+#include "node/api/access/subject_revision.h"
 #include "node/api/access/subjects.h"
+#include "node/api/access/void_denials.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/owned.h"
@@ -292,6 +294,7 @@ static enum error group_put(struct api_call *call)
     struct mapping mappings[EXTERNAL_GROUPS_OF_ONE];
     size_t n_mappings = 0;
     struct buffer packed_members, grants;
+    struct group_subject subject;
     enum error error = account_name_check_in(call->txn, TABLE_GROUPS, group.name, call->why);
 
     buffer_init(&packed_members, GROUP_MEMBERS_SIZE);
@@ -301,12 +304,17 @@ static enum error group_put(struct api_call *call)
     if (error == OK) {
         error = json_body_check_name(call->body, "the group", group.name, call->why);
     }
+    error = error != OK ? error : subject_revision_check_group(call);
     error = error != OK ? error : check_spelling(call);
     if (error == OK) {
         error = change_members(call->body, old.members, &packed_members, call->why);
     }
     if (error == OK) {
         error = subject_read_grants(call, old.grants, &grants);
+    }
+    if (error == OK) {
+        error = void_denials_check(call, subject_of_group(group.name, &subject), old.grants,
+                                   buffer_view(&grants));
     }
     if (error == OK && external != NULL) {
         error = external_groups_read(call, mappings, &n_mappings);
@@ -337,7 +345,8 @@ static enum error group_delete(struct api_call *call)
         bytes_equal_string(name, SUBJECT_ANONYMOUS)) {
         return fail(call->why, ERROR_NOT_FOUND, no_group);
     }
-    error = check_leavers(call, json_null());
+    error = subject_revision_check_group(call);
+    error = error != OK ? error : check_leavers(call, json_null());
     if (error == OK) {
         command_group_delete(call->command, call->id, call->actor, name);
     }

@@ -12,13 +12,16 @@
 #include "node/access/owner_rights.h"
 #include "node/access/robot_key.h"
 #include "node/api/access/name_page.h"
+#include "node/api/access/subject_revision.h"
 #include "node/api/access/subjects.h"
 #include "node/api/access/users.h"
+#include "node/api/access/void_denials.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/owned.h"
 #include "node/api/setting.h"
 #include "node/core/log_time.h"
+#include "node/http/exchange.h"
 #include "node/http/response.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/key_holders.h"
@@ -169,7 +172,9 @@ static enum error read_robot(struct api_call *call, struct bytes *person, uint64
     if (error == OK && *life_ms == 0) {
         error = fail(call->why, ERROR_INVALID, "%s: expires must be a duration such as 90d", place);
     }
-    return error != OK ? error : subject_read_grants(call, NO_GRANTS, bindings);
+    error = error != OK ? error : subject_read_grants(call, NO_GRANTS, bindings);
+    return error != OK ? error
+                       : void_denials_check(call, call->name, NO_GRANTS, buffer_view(bindings));
 }
 
 static enum error robot_create(struct api_call *call, struct new_key *key)
@@ -204,6 +209,12 @@ static enum error robot_put(struct api_call *call)
     struct new_key unused;
     enum error error;
 
+    if (call->exchange != NULL && owned_exists(call->txn, OWNED_ROBOT, call->name)) {
+        return fail(call->why, ERROR_CONFLICT,
+                    "the robot " BYTES_FMT " already exists: choose another name, or renew its key "
+                    "(`caisson robot rotate`)",
+                    BYTES_ARG(call->name));
+    }
     if (call->exchange != NULL) {
         return robot_create(call, call->state);
     }
@@ -263,6 +274,7 @@ static enum error robot_rotate(struct api_call *call)
         error = error == ERROR_NOT_FOUND ? OK : error;
     }
     error = error != OK ? error : read_new_person(call, place, &person);
+    error = error != OK ? error : subject_revision_check(call, call->name);
     if (error == OK) {
         new_key_make(key);
         command_robot_hand_over(call->command, call->id, call->actor, call->name,
@@ -272,10 +284,38 @@ static enum error robot_rotate(struct api_call *call)
     return error;
 }
 
+static enum error robot_revoke(struct api_call *call)
+{
+    struct bytes name = exchange_parameter(call->exchange, "key");
+    struct robot_key keys[ROBOT_KEYS_MAX];
+    size_t n = catalog_robot_keys(call->txn, call->name, keys);
+    enum error error = subject_revision_check(call, call->name);
+
+    if (error != OK) {
+        return error;
+    }
+    if (catalog_level(call->txn) < LEVEL_12) {
+        return fail(call->why, ERROR_INVALID,
+                    "a node runs an older version that cannot revoke a single key: replace all "
+                    "keys with `caisson robot rotate --overlap 0`");
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (bytes_equal(keys[i].name, name)) {
+            command_robot_revoke(call->command, call->id, call->actor, call->name, keys[i].hash);
+            return OK;
+        }
+    }
+    return fail(call->why, ERROR_NOT_FOUND, "there is no such key: see `caisson robot list`");
+}
+
 static enum error robot_delete(struct api_call *call)
 {
-    command_robot_delete(call->command, call->id, call->actor, call->name);
-    return OK;
+    enum error error = subject_revision_check(call, call->name);
+
+    if (error == OK) {
+        command_robot_delete(call->command, call->id, call->actor, call->name);
+    }
+    return error;
 }
 
 const struct setting_handler robot_handler = {
@@ -300,5 +340,7 @@ const struct route routes_robots[] = {
               .check = subject_check_name, .body = API_BODY_OPTIONAL,
               .state_size = sizeof(struct new_key), .patterns = "robots", .change = robot_rotate,
               .waits_for_all = true, .view = new_key_view, .status = 201),
+    API_ROUTE(HTTP_DELETE_, "/api/v1/robots/{robot}/keys/{key}", ACCESS_OWNER,
+              .owned = &robot_handler, .change = robot_revoke, .waits_for_all = true),
     {},
 };

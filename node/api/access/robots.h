@@ -12,6 +12,7 @@
  *   PATCH  /api/v1/robots/{robot}         {"person", "bindings", "owner"}; omitted members stay
  *   POST   /api/v1/robots/{robot}/keys    {"overlap": "24h", "expires"}: a further key; 201
  *   DELETE /api/v1/robots/{robot}         204
+ *   DELETE /api/v1/robots/{robot}/keys/{key}   revoke the key with this name; 204
  *
  * A key is made here and shown once; the log contains only its SHA-256. */
 extern const struct route routes_robots[];

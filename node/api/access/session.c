@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "node/access/bindings.h"
 #include "node/access/session.h"
+#include "node/api/access/subject_actions.h"
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
@@ -36,6 +37,7 @@ static json_t *person_json(struct exchange *exchange, struct catalog_txn *txn,
                                subject_has_password(txn, user), "administrator",
                                exchange_may_in(exchange, txn, ACTION_ADMIN, BYTES_NONE));
 
+    json_object_set_new(person, "accounts", subject_actions_for_new(exchange, txn));
     json_object_set_new(person, "administers", hold_rights_patterns(exchange, txn));
     json_object_set_new(person, "sees_totals", json_boolean(totals_are_visible(exchange, txn)));
     if (session != NULL) {

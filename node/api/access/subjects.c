@@ -8,6 +8,9 @@
 #include "node/access/owner_rights.h"
 #include "node/api/access/groups.h"
 #include "node/api/access/robots.h"
+#include "node/api/access/subject_actions.h"
+#include "node/api/access/subject_revision.h"
+#include "node/api/access/void_denials.h"
 #include "node/api/operation.h"
 #include "node/api/owned.h"
 #include "node/api/setting.h"
@@ -19,6 +22,7 @@
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/last_uses.h"
+#include "store/catalog/access/login_trail.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
@@ -206,6 +210,7 @@ static json_t *account_json(struct catalog_txn *txn, const struct user_record *u
     object = json_pack("{s:o, s:o, s:b}", "groups", subject_groups_json(txn, user->name), "sources",
                        sources, "disabled", user->is_blocked);
     last_use_show(object, txn, USED_ACCOUNT, user->name);
+    last_login_show(object, txn, user->name);
     return object;
 }
 
@@ -258,21 +263,37 @@ static const struct setting_handler *readable_kind(const struct api_call *call,
                : NULL;
 }
 
+static const char *kind_of(struct catalog_txn *txn, const struct subject *subject)
+{
+    if (subject->is_group) {
+        return bytes_equal_string(subject->name, SUBJECT_ANONYMOUS) ? "anonymous" : "group";
+    }
+    if (owned_exists(txn, OWNED_ROBOT, subject->name)) {
+        return "robot";
+    }
+    return catalog_is_robot(txn, subject->name) ? "trust" : "user";
+}
+
 static enum error subject_get(struct api_call *call)
 {
+    bool is_own = owned_reads_own_account(call);
     struct subject subject;
+    enum error error;
 
-    if (owned_reads_own_account(call)) {
-        return own_view(call);
-    }
     subject_read(call->txn, call->name, &subject);
-    if (!exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE) &&
+    if (!is_own && !exchange_may_in(call->exchange, call->txn, ACTION_AUDIT, BYTES_NONE) &&
         readable_kind(call, &subject) == NULL) {
         return fail(call->why, ERROR_DENIED,
                     "you may list the permissions only of yourself, your groups, and your team's "
                     "groups and robots: others need audit:**");
     }
-    return subject_view(call);
+    error = is_own ? own_view(call) : subject_view(call);
+    if (error == OK && api_query(call, "you").size > 0) {
+        json_object_set_new(call->answer, "kind", json_string(kind_of(call->txn, &subject)));
+        json_object_set_new(call->answer, "revision", subject_revision_json(call->txn, call->name));
+        json_object_set_new(call->answer, "you", subject_actions_json(call));
+    }
+    return error;
 }
 
 static enum error shortfalls_view(struct api_call *call)
@@ -393,6 +414,7 @@ static enum error subject_post(struct api_call *call)
 
     subject_read(call->txn, text, &subject);
     error = error != OK ? error : check_changer(call, &subject);
+    error = error != OK ? error : subject_revision_check(call, text);
     if (error != OK) {
         return error;
     }
@@ -409,6 +431,7 @@ static enum error subject_post(struct api_call *call)
         error = fail(call->why, ERROR_INVALID, "there are too many grants for " BYTES_FMT,
                      BYTES_ARG(text));
     }
+    error = error != OK ? error : void_denials_check(call, text, old, buffer_view(&grants));
     if (error == OK && !bytes_equal(buffer_view(&grants), old)) {
         if (subject.is_group) {
             subject.group.grants = buffer_view(&grants);

@@ -18,6 +18,7 @@ struct owner_reader;
  *                                            "grants": [{"repositories", "actions"(,
  *                                            "through": "group:web")(, "administers_cluster")}],
  *                                            "deny": [...]}; its own grants have no "through"
+ *                                            ?you=1 adds "kind", "revision" and "you"
  *   POST /api/v1/access/subjects/{subject}   {"grant": [...], "revoke": [...], "deny": [...]}, each
  *                                            as the bindings of a user; answers like GET
  *

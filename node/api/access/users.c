@@ -11,7 +11,9 @@
 #include "node/access/bindings.h"
 #include "node/access/credentials.h"
 #include "node/api/access/name_page.h"
+#include "node/api/access/subject_revision.h"
 #include "node/api/access/subjects.h"
+#include "node/api/access/void_denials.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/owned.h"
@@ -21,6 +23,7 @@
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/imported.h"
 #include "store/catalog/access/last_uses.h"
+#include "store/catalog/access/login_trail.h"
 #include "store/catalog/access/places.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/robots.h"
@@ -64,6 +67,7 @@ static json_t *show_user(struct api_call *call, const struct owner_reader *reade
         json_object_set_new(object, "disabled", json_true());
     }
     last_use_show(object, call->txn, USED_ACCOUNT, name);
+    last_login_show(object, call->txn, name);
     subject_show_inherited(object, call->txn, reader, name);
     return object;
 }
@@ -226,7 +230,7 @@ static enum error check_not_own_key(const struct api_call *call)
     return OK;
 }
 
-static enum error password_check(struct api_call *call)
+enum error account_check_password_change(struct api_call *call)
 {
     bool is_admin = exchange_may_in(call->exchange, call->txn, ACTION_ADMIN, BYTES_NONE);
     struct user_record user;
@@ -259,6 +263,7 @@ static enum error password_put(struct api_call *call)
     error = error != OK ? error
                         : json_body_check_name(call->body, "the user", call->name, call->why);
     error = error != OK ? error : read_password(call, &password);
+    error = error != OK ? error : subject_revision_check(call, call->name);
     if (error != OK) {
         return error;
     }
@@ -350,6 +355,7 @@ enum error account_put(struct api_call *call, bool is_robot)
     error = error != OK ? error
                         : setting_check_call(is_robot ? KIND_ROBOT : KIND_USER, call, place);
     error = error != OK ? error : json_body_check_name(call->body, place, call->name, call->why);
+    error = error != OK ? error : subject_revision_check(call, call->name);
     if (error == OK && json_object_get(call->body, "password") != NULL) {
         error = read_password(call, &password);
     }
@@ -365,6 +371,7 @@ enum error account_put(struct api_call *call, bool is_robot)
     buffer_init(&bindings, GRANTS_SIZE_MAX);
     error = subject_read_grants(call, old.bindings, &bindings);
     user.bindings = buffer_view(&bindings);
+    error = error != OK ? error : void_denials_check(call, call->name, old.bindings, user.bindings);
     error = error != OK ? error : read_person(call, &user.person);
     if (error == OK && is_new) {
         error = check_new(call, password);
@@ -430,6 +437,7 @@ static enum error user_delete(struct api_call *call)
 {
     enum error error = account_delete_check(call->txn, call->actor, call->name, call->why);
 
+    error = error != OK ? error : subject_revision_check(call, call->name);
     if (error == OK) {
         command_user_delete(call->command, call->id, call->actor, call->name);
     }
@@ -454,10 +462,11 @@ const struct route routes_users[] = {
               .state_size = sizeof(struct hashing), .setting = &user_handler, .change = user_put,
               .retries = true, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/users/{user}", ACCESS_ADMIN, .change = user_delete,
-              .waits_for_all = true, .conflict_status = 412),
-    API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}/password", ACCESS_LOGIN, .check = password_check,
-              .body = API_BODY_JSON, .state_size = sizeof(struct hashing), .change = password_put,
-              .retries = true, .waits_for_all = true),
+              .reads_first = true, .waits_for_all = true, .conflict_status = 412),
+    API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}/password", ACCESS_LOGIN,
+              .check = account_check_password_change, .body = API_BODY_JSON,
+              .state_size = sizeof(struct hashing), .change = password_put, .retries = true,
+              .waits_for_all = true),
     API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}/password-hash", ACCESS_ADMIN,
               .check = subject_check_name, .body = API_BODY_JSON, .patterns = "users",
               .change = user_import, .status = 201, .conflict_status = 412,

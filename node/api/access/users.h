@@ -38,5 +38,7 @@ json_t *account_list(struct catalog_txn *txn, bool wants_robots);
 json_t *account_find(struct catalog_txn *txn, struct bytes name, bool wants_robot);
 /* user_put() for either kind. is_robot only matters for files, which must not confuse the two. */
 enum error account_put(struct api_call *call, bool is_robot);
+/* A check step. ERROR_DENIED: the caller may not set the password of the user call->name. */
+enum error account_check_password_change(struct api_call *call);
 
 #endif

@@ -74,7 +74,7 @@ static void inherit_grants(struct inheritance *inherited, struct bytes grants)
         if ((grant.bits & GRANT_DENIES) != 0) {
             inherited->has_deny_rule = true;
         } else {
-            inherited->has_power |= (actions & (ACTION_ADMIN | ACTION_APPROVE)) != 0;
+            inherited->has_power |= (actions & ACTIONS_NOT_FOR_LEADS) != 0;
             inherited->is_denied |=
                 !repository_glob_covers(inherited->owner, grant.glob) &&
                 (pattern_refusals_of_subject(context->txn, context->actor, grant.glob) & actions) !=
@@ -243,6 +243,12 @@ bool lead_may_move_members(const struct command_context *context, const struct o
         }
     }
     return true;
+}
+
+bool lead_may_change_members(const struct command_context *context, const struct ownership *group,
+                             struct outcome *outcome)
+{
+    return check_move(&(struct moving){context, group, outcome}, group->name, BYTES_NONE);
 }
 
 bool lead_may_take_group_out(const struct command_context *context, const struct ownership *group,

@@ -23,6 +23,9 @@ bool lead_may_control_robot(const struct command_context *context, const struct 
  * size of the undo records before the command. */
 bool lead_may_move_members(const struct command_context *context, const struct ownership *setting,
                            size_t start, struct outcome *outcome);
+/* The same judgement in advance, as far as it does not depend on who enters or leaves the group. */
+bool lead_may_change_members(const struct command_context *context, const struct ownership *group,
+                             struct outcome *outcome);
 /* The same judgement in advance, for the deletion of a group. */
 bool lead_may_take_group_out(const struct command_context *context, const struct ownership *group,
                              struct outcome *outcome);

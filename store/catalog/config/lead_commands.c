@@ -301,7 +301,7 @@ void lead_commands_apply(const struct command_context *context, const struct com
     }
 }
 
-bool lead_may_delete(const struct command_context *context, const struct ownership *setting,
+bool lead_may_change(const struct command_context *context, const struct ownership *setting,
                      struct outcome *outcome)
 {
     struct setting_reach reach;
@@ -313,6 +313,12 @@ bool lead_may_delete(const struct command_context *context, const struct ownersh
     }
     reach = values[setting->kind].reach_of(context->txn, setting->name, value);
     return setting_deletion_check(context->txn, setting, &reach, outcome) &&
-           (setting->kind != OWNED_ROBOT || lead_may_control_robot(context, setting, outcome)) &&
+           (setting->kind != OWNED_ROBOT || lead_may_control_robot(context, setting, outcome));
+}
+
+bool lead_may_delete(const struct command_context *context, const struct ownership *setting,
+                     struct outcome *outcome)
+{
+    return lead_may_change(context, setting, outcome) &&
            (setting->kind != OWNED_GROUP || lead_may_take_group_out(context, setting, outcome));
 }

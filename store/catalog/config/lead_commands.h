@@ -22,5 +22,8 @@ void lead_commands_apply(const struct command_context *context, const struct com
  * It only reads, and the context needs only txn and actor. False: the outcome has failed. */
 bool lead_may_delete(const struct command_context *context, const struct ownership *setting,
                      struct outcome *outcome);
+/* The part of that answer that holds for every change of the setting as it is stored. */
+bool lead_may_change(const struct command_context *context, const struct ownership *setting,
+                     struct outcome *outcome);
 
 #endif

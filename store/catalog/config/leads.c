@@ -69,7 +69,7 @@ static enum error check_grant(struct catalog_txn *txn, const struct grant *grant
     if ((grant->bits & GRANT_DENIES) != 0) {
         return fail(why, ERROR_DENIED, "it has a deny rule");
     }
-    if ((grant->bits & (ACTION_ADMIN | ACTION_APPROVE)) != 0) {
+    if ((grant->bits & ACTIONS_NOT_FOR_LEADS) != 0) {
         return fail(why, ERROR_DENIED, "it grants admin or approve");
     }
     if (check_pattern(grant->glob, owner, why) != OK) {

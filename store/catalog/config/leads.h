@@ -2,6 +2,7 @@
 #define STORE_CATALOG_CONFIG_LEADS_H
 
 #include "base/bytes.h"
+#include "store/catalog/access/rights.h"
 #include "store/catalog/config/owners.h"
 #include "store/catalog/name.h"
 
@@ -10,6 +11,9 @@
  * fit in the team's share (store/catalog/config/lead_shares.h). */
 
 struct outcome;
+
+/* Only an administrator grants these. */
+constexpr unsigned ACTIONS_NOT_FOR_LEADS = ACTION_ADMIN | ACTION_APPROVE;
 
 /* What one value of a setting reaches. Members that are empty reach nothing. */
 struct setting_reach {

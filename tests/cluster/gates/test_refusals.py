@@ -101,6 +101,10 @@ class Team:
         self.logins["robot"] = f"robot{self.name}", self.send("POST", f"robots/robot{self.name}/keys", {}).json()["key"]
         self.send("POST", f"robots/tester{self.name}/keys", {"overlap": "0s"})
 
+    def revoke_key(self):
+        self.send("DELETE", f"robots/tester{self.name}/keys/" + self.send(
+            "GET", f"robots/tester{self.name}").json()["keys"][0]["name"])
+
     def replace_key(self):
         new_key(self.cluster, self.logins["user"], "laptop", node=1)
         self.send("DELETE", f"access/keys/user{self.name}@laptop")
@@ -141,6 +145,7 @@ def deleting(path):
 CASES = {
     "renameRepository": (Team.rename, set()),
     "rotateRobotKey": (Team.rotate, set()),
+    "deleteRobotKey": (Team.revoke_key, set()),
     "deleteKey": (Team.replace_key, set()),
     "deleteRobot": (deleting("robots/tester{name}"), set()),
     "deleteUser": (deleting("users/member{name}"), set()),

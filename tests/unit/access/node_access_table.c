@@ -36,6 +36,7 @@ static const struct expected {
     {GET, "/api/v1/robots/{robot}", ACCESS_LOGIN}, /* Itself, or as a reviewer. */
     {PUT | PATCH | DELETE, "/api/v1/robots/{robot}", ACCESS_OWNER},
     {POST, "/api/v1/robots/{robot}/keys", ACCESS_OWNER},
+    {DELETE, "/api/v1/robots/{robot}/keys/{key}", ACCESS_OWNER},
     /* Keys of people, and sessions of pages: everybody's own. */
     {GET | POST, "/api/v1/access/keys", ACCESS_LOGIN},
     {DELETE, "/api/v1/access/keys/{key}", ACCESS_LOGIN},
