@@ -174,7 +174,7 @@ def test_the_web_ui_warns_alike(node, open_browser):
         page.press("dialog button", "Cancel")
     page.go("#/person/bob", "main button", "Add a deny rule").click()
     page.until("dialog form")
-    page.script("const {role, repositories} = document.forms.question.elements; role.value = 'approver';"
+    page.script("const {denied, repositories} = document.forms.question.elements; denied.value = 'approve';"
                 "repositories.value = 'prod/**'; document.forms.question.requestSubmit();")
     page.until("dialog p", CASES["too few approvers"].warning)
     page.press("dialog button", "Cancel")

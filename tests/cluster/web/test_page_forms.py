@@ -122,6 +122,7 @@ def test_a_new_key_of_a_robot(shop, open_browser):
     def renewed():
         form.take("Create a new key")
         keys.append(secret(page, "deployer"))
+        page.until("th", keys[-1][:12])
         return [shop.cluster.call(2, "/api/v1/session", auth=("deployer", key)).status for key in keys]
 
     assert renewed() == [200, 200]
@@ -129,7 +130,8 @@ def test_a_new_key_of_a_robot(shop, open_browser):
     page.press(f"{form.css} option", "now")
     assert renewed() == [401, 401, 200]
     for _ in range(7):
-        shop.do("POST", "/robots/deployer/keys")
+        newest = shop.do("POST", "/robots/deployer/keys")["key"]
+    page.until("th", newest[:12])
     Form(page, opener="Renew the key").refuse("has 8 valid keys", "Create a new key")
 
 
@@ -166,6 +168,7 @@ def test_a_person(shop, open_browser):
     deny = Form(page, opener="Add a deny rule")
     deny.refuse("did you mean dev/shop/web?", "Deny", repositories="Dev/shop/web")
     deny.take("Deny", repositories="dev/shop/web")
+    page.until("td", "dev/shop/web")
     for image, status in (("api", 200), ("web", 403)):
         answer = shop.cluster.call(2, f"/v2/dev/shop/{image}/tags/list", auth=login("heidi"))
         assert answer.status == status, (image, answer)
@@ -175,6 +178,7 @@ def test_a_person(shop, open_browser):
     password = Form(page, opener="Change the password")
     password.take("Set the password", password="another password")
     assert shop.cluster.call(3, "/api/v1/session", auth=("heidi", "another password")).status == 200
+    page.go("#/person/heidi", "h1", "heidi")  # The view shows no sign that it has the new password's revision.
     page.press("button", "Remove heidi")
     page.press("dialog button", "Remove heidi")
     page.until("h1", "Users")
