@@ -40,7 +40,7 @@ export const person = {
             kind === 'anonymous'
                 ? h('p', {}, 'Anyone can pull what is allowed here, even without logging in.')
                 : h('div', {class: 'card'}, subjectFacts(shown, setting)),
-            readsAll && h('p', {class: 'after'}, link(address('audit', '', {account: name}), `Audit trail of ${name}`)),
+            readsAll && h('p', {class: 'after'}, subjectTrailLink(shown)),
             kind === 'group' && memberSection(shown, setting, readsAll),
             kind === 'robot' && robotKeySection(shown, setting.keys),
             keys && section('Keys',
@@ -52,6 +52,13 @@ export const person = {
 /* The account of a trust rule is among the users. */
 function subjectRoute({kind, name}) {
     return `${{group: 'groups', robot: 'robots'}[kind] ?? 'users'}/${part(name)}`;
+}
+
+/* Groups and anonymous are no accounts, so the trail has only their changes. */
+function subjectTrailLink({kind, name}) {
+    const filter = ['group', 'anonymous'].includes(kind) ? 'object' : 'account';
+
+    return link(address('audit', '', {[filter]: name}), `Audit trail of ${name}`);
 }
 
 function subjectFacts({kind, account}, setting) {

@@ -196,6 +196,7 @@ def test_an_administrator_opens_and_closes_anonymous_access(node, page_of):
     send(page, "Revoke")
     page.until("main p", "No grants yet")
     assert node.call(1, f"/v2/{repository}/manifests/1", auth=None).status == 401
+    assert page.until("main a", "Audit trail of").get_attribute("hash") == "#/audit?object=anonymous"
 
 
 @pytest.mark.slow
