@@ -87,7 +87,8 @@ export function grantSections(shown, owner) {
             subjectControl(shown, 'add_deny', addButton('Add a deny rule', 'Deny', [denyFields(you.grantable)],
                 (fields) => addDenyRule(route, fields))),
             deny.length > 0
-                ? rightsTable(shown, deny, 'remove_deny', removal('revoke_deny', 'Remove the rule', 'is no longer denied'))
+                ? rightsTable(shown, deny, 'remove_deny',
+                    removal('revoke_deny', 'Remove the rule', 'is no longer denied'))
                 : nothingYet('No deny rules. A deny rule overrides every grant, except for administrators.'))
     ];
 }
