@@ -2538,6 +2538,7 @@ paths:
       operationId: putUser
       tags: [Users and rights]
       x-caisson-right: admin
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/UserChange'}}}
@@ -2551,6 +2552,7 @@ paths:
       operationId: deleteUser
       tags: [Users and rights]
       x-caisson-right: admin
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       responses:
         '204': {description: Removed}
         default: {$ref: '#/components/responses/Errors'}
@@ -2561,6 +2563,7 @@ paths:
       operationId: putPassword
       tags: [Users and rights]
       x-caisson-right: login
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       requestBody:
         required: true
         content:
@@ -2608,7 +2611,7 @@ paths:
       operationId: putGroup
       tags: [Users and rights]
       x-caisson-right: owner
-      parameters: [{$ref: '#/components/parameters/liftDeny'}]
+      parameters: [{$ref: '#/components/parameters/liftDeny'}, {$ref: '#/components/parameters/subjectRevision'}]
       requestBody:
         required: true
         content:
@@ -2631,6 +2634,7 @@ paths:
       operationId: deleteGroup
       tags: [Users and rights]
       x-caisson-right: owner
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       responses:
         '204': {description: Removed}
         default: {$ref: '#/components/responses/Errors'}
@@ -2926,6 +2930,7 @@ paths:
       x-caisson-right: login
       parameters:
         - {name: account, in: query, schema: {type: string}, description: "If set to any value, the response for a user or robot includes account"}
+        - {name: you, in: query, schema: {type: string}, description: "If set to any value, the response includes kind, revision and you"}
       responses:
         '200': {description: The grants that apply, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
         default: {$ref: '#/components/responses/Errors'}
@@ -2934,6 +2939,7 @@ paths:
       operationId: changeSubject
       tags: [Users and rights]
       x-caisson-right: owner
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       requestBody:
         required: true
         content:
@@ -2943,7 +2949,7 @@ paths:
               properties:
                 grant: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Results in 409 if a deny rule has the same pattern and one of the actions}
                 revoke: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Grants with exactly these patterns}
-                deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Denied even if another grant allows it}
+                deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: "Denied even if another grant allows it. Results in 400 for an administrator of the cluster, to whom deny rules do not apply"}
                 revoke_deny: {type: array, items: {$ref: '#/components/schemas/Binding'}, description: Removes the deny rules with exactly these patterns}
       responses:
         '200': {description: The grants that apply, content: {application/json: {schema: {$ref: '#/components/schemas/Subject'}}}}
@@ -3915,6 +3921,7 @@ paths:
       operationId: updateRobot
       tags: [Users and rights]
       x-caisson-right: owner
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       requestBody:
         required: true
         content:
@@ -3933,6 +3940,7 @@ paths:
       operationId: deleteRobot
       tags: [Users and rights]
       x-caisson-right: owner
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       responses:
         '204': {description: Removed}
         default: {$ref: '#/components/responses/Errors'}
@@ -3943,6 +3951,7 @@ paths:
       operationId: rotateRobotKey
       tags: [Users and rights]
       x-caisson-right: owner
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
       requestBody:
         content:
           application/json:
@@ -3955,6 +3964,20 @@ paths:
       responses:
         '201': {$ref: '#/components/responses/RobotKey'}
         '409': {$ref: '#/components/responses/Errors'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/robots/{robot}/keys/{key}:
+    parameters:
+      - {$ref: '#/components/parameters/robot'}
+      - {name: key, in: path, required: true, schema: {type: string}, description: "The key's name, which is its first characters"}
+    delete:
+      summary: Revoke one key of a robot
+      description: If it is the only key, the robot lists it as no longer valid until the next rotation
+      operationId: deleteRobotKey
+      tags: [Users and rights]
+      x-caisson-right: owner
+      parameters: [{$ref: '#/components/parameters/subjectRevision'}]
+      responses:
+        '204': {description: No node accepts the key anymore}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/join-tokens/{token}:
     parameters:
@@ -6364,6 +6387,7 @@ components:
     pageAfter: {name: last, in: query, schema: {type: string}, description: The value from the previous page}
     id: {name: id, in: path, required: true, schema: {type: string, minLength: 26, maxLength: 26}}
     user: {name: user, in: path, required: true, description: "A new one has 1 to 64 ASCII letters, digits and ._-@~, the first a letter or digit", schema: {type: string}}
+    subjectRevision: {name: revision, in: query, schema: {type: string}, description: "The revision from getSubject, or none for a user or group that must not exist yet. Any other state results in 409, or in 412 when removing a user"}
     robot: {name: robot, in: path, required: true, schema: {type: string}}
     pipeline: {name: pipeline, in: path, required: true, schema: {type: string}}
     remote: {name: remote, in: path, required: true, schema: {type: string}}
@@ -6403,6 +6427,7 @@ components:
               groups: {type: array, items: {type: string}}
               has_password: {type: boolean, description: "The account has a password in this registry, which can be changed here"}
               administrator: {type: boolean}
+              accounts: {$ref: '#/components/schemas/AccountRights'}
               sees_totals: {type: boolean, description: The caller may read the totals of the whole registry}
               administers: {type: array, items: {type: string}, description: The patterns of repositories on which the caller can set holds}
               expires: {type: string, format: date-time, description: When the session expires unless it is used}
@@ -7210,6 +7235,7 @@ components:
         person_removed: {type: boolean, description: 'In lists, as for a robot'}
         disabled: {type: boolean, description: 'In lists; present if its directory or issuer no longer confirms the person'}
         last_used: {$ref: '#/components/schemas/LastUsed'}
+        last_login: {type: string, format: date-time, description: The last login to the web UI. Absent if none is recorded}
         unused_since: {$ref: '#/components/schemas/UnusedSince'}
         inherited: {$ref: '#/components/schemas/Inherited'}
     Robot:
@@ -7316,14 +7342,43 @@ components:
         has_password: {type: boolean, description: 'Logs in with a password of this registry, unlike robots, groups and users of a directory or issuer'}
         grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
         deny: {type: array, items: {$ref: '#/components/schemas/Grant'}}
+        kind: {type: string, enum: [user, robot, trust, group, anonymous], description: trust is the account of a trust rule}
+        revision: {type: string, description: "Changes with the subject's password, person, owner, own grants and members, and with a robot's keys"}
+        you: {$ref: '#/components/schemas/SubjectActions'}
         account:
           type: object
           properties:
             groups: {type: array, items: {type: string}}
             sources: {type: array, items: {type: string}, description: The directories and issuers that it is linked to}
             disabled: {type: boolean}
+            last_login: {type: string, format: date-time, description: The last login to the web UI. Absent if none is recorded}
             last_used: {$ref: '#/components/schemas/LastUsed'}
             unused_since: {$ref: '#/components/schemas/UnusedSince'}
+    SubjectActions:
+      type: object
+      description: What the caller may change about a subject
+      required: [actions, grantable, key_days]
+      properties:
+        actions:
+          type: object
+          description: "By action: grants, add_deny, remove_deny, members, keys, person, owner, password or remove. Those that the caller's role never has are absent"
+          additionalProperties:
+            type: object
+            required: [available]
+            properties:
+              available: {type: boolean}
+              why: {type: string, description: Why it cannot work now}
+        read_only: {type: string, description: "For a team's lead, why they can change nothing about this group or robot"}
+        grantable: {type: array, items: {type: string}, description: The actions that the caller's new grants may have}
+        key_days: {type: integer, description: The longest lifetime of a robot's key that the caller receives}
+    AccountRights:
+      type: object
+      required: [reads, creates, grantable, key_days]
+      properties:
+        reads: {type: string, enum: [all, teams, own], description: "Whether the caller reads all accounts, the groups and robots of some teams, or only their own account and groups"}
+        creates: {type: string, enum: [all, teams, none], description: "teams means only groups and robots, with an owner within administers"}
+        grantable: {type: array, items: {type: string}, description: The actions that the caller's new grants may have}
+        key_days: {type: integer, description: The longest lifetime of a robot's key that the caller receives}
     Grant:
       type: object
       required: [repositories, actions]

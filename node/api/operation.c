@@ -579,6 +579,7 @@ static void change(struct exchange *exchange)
     run->call.wait = NULL;
     command_id_make(&run->id);
     *command = api_command();
+    exchange_expect_settings(exchange, 0); /* The step may expect the state that it reads. */
     if (!take_step(run, run->operation->change)) {
         buffer_release(command);
     } else if (run->call.work != NULL) {
@@ -596,7 +597,9 @@ static void change(struct exchange *exchange)
     } else {
         dry_run_preview(exchange, buffer_view(command));
         job_origin_add(exchange, command);
-        exchange_expect_settings(exchange, run->settings_seen);
+        if (run->settings_seen != 0) {
+            exchange_expect_settings(exchange, run->settings_seen);
+        }
         exchange_hold(exchange);
         exchange_propose_with(exchange, &run->propose,
                               needs_to_see(run) ? 0 : PROPOSE_MAY_BE_UNSEEN, proposed_cb);

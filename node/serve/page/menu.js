@@ -9,7 +9,7 @@ import {logInInstead, logOut} from './login.js';
 import {VIEWS} from './views.js';
 import {me, visit} from './visit.js';
 
-/** @type {[string, string, string, boolean?][]} view, name, icon, and whether only administrators see it */
+/** @type {[string, string, string, boolean?][]} view, name, icon, and whether only reviewers of accounts see it */
 const MENU = [
     ['board', 'Releases', 'releases'],
     ['images', 'Images', 'image'],
@@ -23,8 +23,8 @@ const MENU = [
 /** Draws the mark, and for a known reader the menu, the search, their name and the footer. */
 export function drawTop() {
     const current = VIEWS[visit.place.view].menu ?? visit.place.view;
-    const items = MENU.filter(([view, , , isForAdministrators]) =>
-        (me?.isVisitor ? view === 'images' : me?.administrator || !isForAdministrators));
+    const items = MENU.filter(([view, , , isForReviewers]) =>
+        (me?.isVisitor ? view === 'images' : !isForReviewers || me?.accounts?.reads !== 'own'));
 
     the('#foot').hidden = !me;
     the('#top').replaceChildren(...onlyThere([

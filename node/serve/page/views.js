@@ -1,5 +1,6 @@
 /* The list of views. */
 
+import {account} from './account.js';
 import {ask} from './ask.js';
 import {audit} from './audit.js';
 import {board} from './board.js';
@@ -7,7 +8,8 @@ import {cluster} from './cluster.js';
 import {commandLine} from './command_line.js';
 import {deleted} from './deleted.js';
 import {image} from './image.js';
-import {account, people, person} from './people.js';
+import {people} from './people.js';
+import {person} from './person.js';
 import {pipeline} from './pipeline.js';
 import {promotion} from './promotion.js';
 import {images} from './repositories.js';

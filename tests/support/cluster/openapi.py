@@ -19,7 +19,7 @@ PLACES = {"user": "somebody", "id": "0" * 26, "gate": "hook", "pipeline": "shop"
           "subject": "somebody", "robot": "ci", "directory": "corp", "source": "corp", "issuer": "github",
           "rule": "web", "remote": "hub", "cluster": "hq", "backup": "nightly", "virtual": "all", "mirror": "nightly",
           "retention": "builds", "account": "somebody", "name": "dev/a", "webhook": "argo", "exception": "cve",
-          "member": "nobody", "site": "main"}
+          "member": "nobody", "site": "main", "key": "unknown"}
 # A complete valid body for each call, so that only the tested member is wrong.
 RULE = {"retention": "builds", "repositories": ["nowhere/**"], "tags": ["pr-*"], "kinds": ["image"], "stages": ["prod"],
         "keep": {"newest": 5, "versions": 3, "within": "30d", "pulled": "90d", "all": True}, "undo": "3d"}
