@@ -28,10 +28,13 @@ static const json_t *next_of(const json_t *page)
 /* The audit trail has no end, so that its "last" is never null. */
 static const json_t *last_of_trail(const json_t *page)
 {
-    return json_array_size(json_object_get(page, "entries")) > 0 ? last_of(page) : NULL;
+    bool goes_on = json_array_size(json_object_get(page, "entries")) > 0 ||
+                   json_is_true(json_object_get(page, "more"));
+
+    return goes_on ? last_of(page) : NULL;
 }
 
-/* Nor has the event log, and its pages may be empty. */
+/* Nor has the event log. */
 static const json_t *last_of_events(const json_t *page)
 {
     return json_is_true(json_object_get(page, "more")) ? last_of(page) : NULL;

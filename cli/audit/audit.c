@@ -30,13 +30,13 @@
 constexpr int PATH_MAX_SIZE = 4096;
 constexpr int COLUMNS = 6;
 #define ENTRIES "/api/v1/audit/entries"
-constexpr int SUMMARY_MAX = 160; /* Bytes of a change in a table. */
-constexpr int WHOLE_MAX = 640;   /* So many are more than that even with short digests. */
+constexpr int SUMMARY_MAX = 240;   /* Bytes of a sentence in a terminal's table. */
+constexpr int SENTENCE_MAX = 2048; /* More than the server sends. */
 constexpr int DIGITS_SHOWN = 12;
 
-enum filter { ACTOR, FROM, ACTION, OBJECT, FILTERS };
+enum filter { ACTOR, ACCOUNT, FROM, ACTION, OBJECT, FILTERS };
 
-static const char *const filter_names[FILTERS] = {"actor", "from", "action", "object"};
+static const char *const filter_names[FILTERS] = {"actor", "account", "from", "action", "object"};
 
 static struct {
     const char *since, *until, *limit, *filters[FILTERS];
@@ -79,13 +79,14 @@ static int add_time(struct request *request, const char *key, const char *text)
 
 /* An empty trail for a person's name in another script would say that they did nothing. Actors such
  * as "mirror hub" are no accounts, so only what is not ASCII is judged. */
-static int check_actor(const char *actor)
+static int check_name(enum filter filter)
 {
+    const char *name = given.filters[filter];
     struct reason why;
 
-    for (const char *at = actor; at != NULL && *at != '\0'; at++) {
-        if ((unsigned char)*at > 0x7f && account_name_check(bytes_of_string(actor), &why) != OK) {
-            return cli_fail(CLI_USAGE, "--actor: %s", why.text);
+    for (const char *at = name; at != NULL && *at != '\0'; at++) {
+        if ((unsigned char)*at > 0x7f && account_name_check(bytes_of_string(name), &why) != OK) {
+            return cli_fail(CLI_USAGE, "--%s: %s", filter_names[filter], why.text);
         }
     }
     return CLI_OK;
@@ -115,98 +116,6 @@ static void print_json(const json_t *entry)
     json_decref(line);
 }
 
-/* Any value as words. */
-static void add_value(struct buffer *text, const json_t *value)
-{
-    const char *key, *comma = "";
-    json_t *member;
-
-    if (json_is_string(value) && json_string_value(value)[0] == '{' &&
-        json_parse(bytes_of_string(json_string_value(value)), CLI_REPLY_MAX, &member, NULL) == OK) {
-        add_value(text, member); /* The trail has some settings as the text that was stored. */
-        json_decref(member);
-    } else if (json_is_string(value)) {
-        buffer_append_string(text, json_string_value(value));
-    } else if (json_is_boolean(value)) {
-        buffer_append_string(text, json_is_true(value) ? "yes" : "no");
-    } else if (json_is_number(value)) {
-        buffer_print(text, "%.16g", json_number_value(value));
-    }
-    for (size_t i = 0; i < json_array_size(value); i++) {
-        buffer_append_string(text, i > 0 ? " " : "");
-        add_value(text, json_array_get(value, i));
-    }
-    json_object_foreach((json_t *)(uintptr_t)value, key, member)
-    {
-        buffer_print(text, "%s%s=", comma, key);
-        add_value(text, member);
-        comma = " ";
-    }
-}
-
-/* The items of a list that the other one lacks, each after the sign. */
-static void add_items(struct buffer *text, const char *sign, const json_t *list,
-                      const json_t *other)
-{
-    for (size_t i = 0; i < json_array_size(list) && text->size <= WHOLE_MAX; i++) {
-        size_t k = 0;
-
-        while (k < json_array_size(other) &&
-               !json_equal(json_array_get(list, i), json_array_get(other, k))) {
-            k++;
-        }
-        if (k == json_array_size(other)) {
-            buffer_print(text, " %s", sign);
-            add_value(text, json_array_get(list, i));
-        }
-    }
-}
-
-/* "members: +ann -bob", "person: ann -> bob"; nothing if both are the same. */
-static void add_member(struct buffer *text, const char *key, const json_t *before,
-                       const json_t *after)
-{
-    size_t start = text->size, empty;
-
-    if (json_equal(before, after)) {
-        return;
-    }
-    buffer_print(text, "%s%s:", start > 0 ? "; " : "", key);
-    empty = text->size;
-    if (json_is_array(before) && json_is_array(after)) {
-        add_items(text, "+", after, before);
-        add_items(text, "-", before, after);
-    } else {
-        buffer_append_string(text, " ");
-        empty++;
-        add_value(text, before);
-        buffer_append_string(text, before != NULL && after != NULL ? " -> " : "");
-        add_value(text, after);
-    }
-    if (text->size <= empty) { /* Take the label back. */
-        buffer_set_size(text, start);
-    }
-}
-
-static void add_members(struct buffer *text, const json_t *before, const json_t *after)
-{
-    const char *key;
-    json_t *value;
-
-    json_object_foreach((json_t *)(uintptr_t)after, key, value)
-    {
-        add_member(text, key, json_object_get(before, key), value);
-    }
-    json_object_foreach((json_t *)(uintptr_t)before, key, value)
-    {
-        if (json_object_get(after, key) == NULL) {
-            add_member(text,
-                       after != NULL && !json_is_null(after) ? CLI_PATH("no longer %s", key) : key,
-                       value, NULL);
-        }
-    }
-}
-
 /* Cut each digest to its first digits, as in other tables: a word cannot wrap. */
 static void shorten_digests(char *text)
 {
@@ -223,26 +132,15 @@ static void shorten_digests(char *text)
 
 static void change_cell(struct cli_table *table, const json_t *entry)
 {
-    const char *sentence = cli_text(entry, "sentence");
-    char summary[SUMMARY_MAX], whole[WHOLE_MAX];
-    struct buffer text;
+    char text[SENTENCE_MAX];
 
-    buffer_init(&text, CLI_REPLY_MAX);
-    buffer_append_string(&text, sentence);
-    add_members(&text, json_object_get(entry, "before"), json_object_get(entry, "after"));
-    /* The sentence about a pipeline or a promotion replaces its details, which are mostly hashes.
-     */
-    if (sentence[0] == '\0' || cli_text(entry, "pipeline")[0] == '\0') {
-        add_members(&text, NULL, json_object_get(entry, "details"));
-    }
-    snprintf(whole, sizeof whole, "%s", buffer_string(&text));
+    snprintf(text, sizeof text, "%s", cli_text(entry, "sentence"));
     if (terminal_columns(STDOUT_FILENO) > 0) {
-        shorten_digests(whole);
+        shorten_digests(text);
+        text[SUMMARY_MAX - 1] = '\0';
+        letters_mark_cut(text, SUMMARY_MAX);
     }
-    snprintf(summary, sizeof summary, "%.*s", SUMMARY_MAX - 1, whole);
-    letters_mark_cut(summary, sizeof summary);
-    cli_table_cell(table, "%s", summary);
-    buffer_release(&text);
+    cli_table_cell(table, "%s", text);
 }
 
 static const struct cli_column list_columns[] = {
@@ -398,22 +296,19 @@ static void print_gathered(const struct request *request)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--follow", given.follows),
-    CLI_DURATION_OPTION("--since", given.since),
-    CLI_DURATION_OPTION("--until", given.until),
-    CLI_OPTION("--limit", given.limit),
-    CLI_OPTION("--actor", given.filters[ACTOR]),
-    CLI_OPTION("--from", given.filters[FROM]),
-    CLI_OPTION("--action", given.filters[ACTION]),
-    CLI_OPTION("--object", given.filters[OBJECT]),
-    {},
+    CLI_OPTION("--follow", given.follows),         CLI_DURATION_OPTION("--since", given.since),
+    CLI_DURATION_OPTION("--until", given.until),   CLI_OPTION("--limit", given.limit),
+    CLI_OPTION("--actor", given.filters[ACTOR]),   CLI_OPTION("--account", given.filters[ACCOUNT]),
+    CLI_OPTION("--from", given.filters[FROM]),     CLI_OPTION("--action", given.filters[ACTION]),
+    CLI_OPTION("--object", given.filters[OBJECT]), {},
 };
 
 static int run_list(const struct cli_args *args)
 {
     struct request request = {.client = *args->client, .after = "0"};
-    int code = check_actor(given.filters[ACTOR]);
+    int code = check_name(ACTOR);
 
+    code = code != CLI_OK ? code : check_name(ACCOUNT);
     if (given.follows && cli_wants_yaml()) {
         return cli_fail(
             CLI_USAGE,
@@ -436,7 +331,7 @@ static int run_list(const struct cli_args *args)
         code = given.follows ? cli_fail(CLI_USAGE, "--follow cannot be combined with --until")
                              : add_time(&request, "until", given.until);
     }
-    if (!cli_wants_data() && terminal_columns(STDOUT_FILENO) > 0) {
+    if (!cli_wants_data()) {
         add_query(&request.path, "sentences", "true");
     }
     if (code == CLI_OK && buffer_status(&request.path) != OK) {
@@ -463,12 +358,59 @@ static int run_list(const struct cli_args *args)
 
 /* --- one entry -------------------------------------------------------------------------------- */
 
+/* Any value as words. */
+static void add_value(struct buffer *text, const json_t *value)
+{
+    const char *key, *comma = "";
+    json_t *member;
+
+    if (json_is_string(value) && json_string_value(value)[0] == '{' &&
+        json_parse(bytes_of_string(json_string_value(value)), CLI_REPLY_MAX, &member, NULL) == OK) {
+        add_value(text, member); /* The trail has some settings as the text that was stored. */
+        json_decref(member);
+    } else if (json_is_string(value)) {
+        buffer_append_string(text, json_string_value(value));
+    } else if (json_is_boolean(value)) {
+        buffer_append_string(text, json_is_true(value) ? "yes" : "no");
+    } else if (json_is_number(value)) {
+        buffer_print(text, "%.16g", json_number_value(value));
+    }
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        buffer_append_string(text, i > 0 ? " " : "");
+        add_value(text, json_array_get(value, i));
+    }
+    json_object_foreach((json_t *)(uintptr_t)value, key, member)
+    {
+        buffer_print(text, "%s%s=", comma, key);
+        add_value(text, member);
+        comma = " ";
+    }
+}
+
+/* "members: ann bob"; nothing if the value is empty. */
+static void add_member(struct buffer *text, const char *key, const json_t *value)
+{
+    size_t start = text->size, empty;
+
+    buffer_print(text, "%s%s: ", start > 0 ? "; " : "", key);
+    empty = text->size;
+    add_value(text, value);
+    if (text->size == empty) {
+        buffer_set_size(text, start);
+    }
+}
+
 static void words_cell(struct cli_table *table, const json_t *value)
 {
     struct buffer text;
+    const char *key;
+    json_t *member;
 
     buffer_init(&text, CLI_REPLY_MAX);
-    add_members(&text, NULL, value);
+    json_object_foreach((json_t *)(uintptr_t)value, key, member)
+    {
+        add_member(&text, key, member);
+    }
     cli_table_cell(table, "%s", buffer_string(&text));
     buffer_release(&text);
 }
@@ -477,6 +419,7 @@ static int run_show(const struct cli_args *args)
 {
     static const struct cli_column fields[] = {
         {"Entry", "number", cli_cell_number},
+        {"Change", "sentence"},
         {"Time", "time"},
         {"By", "actor"},
         {"From", "from"},
@@ -496,10 +439,11 @@ static int run_show(const struct cli_args *args)
     if (bytes_to_uint(bytes_of_string(args->items[0]), &number) != OK || number == 0) {
         return cli_usage(args);
     }
-    code = cli_fetch(
-        args->client,
-        &(struct cli_call){"GET", ENTRIES, .after = CLI_PATH("%" PRIu64, number - 1), .most = 1},
-        &page);
+    code =
+        cli_fetch(args->client,
+                  &(struct cli_call){"GET", cli_wants_data() ? ENTRIES : ENTRIES "?sentences=true",
+                                     .after = CLI_PATH("%" PRIu64, number - 1), .most = 1},
+                  &page);
     entry = json_array_get(json_object_get(page, "entries"), 0);
     if (code == CLI_OK && (uint64_t)json_member_int(entry, "number", 0) != number) {
         code = cli_fail(CLI_FAILED, "there is no entry %" PRIu64 " that you have permission to see",
@@ -520,6 +464,7 @@ const struct cli_command cli_audit_commands[] = {
      "  --since TIME     only entries since a time (2026-11-23) or a duration ago (1h)\n"
      "  --until TIME     only entries before this time\n"
      "  --actor NAME     only actions by this user\n"
+     "  --account NAME   only what this user or robot did, and what was done to it\n"
      "  --from ADDRESS   only requests from this IP address\n"
      "  --action ACTION  only this action, such as user.changed or tag.removed\n"
      "  --object NAME    only this object: alice, dev/web:1.0 or a promotion id; a\n"

@@ -13,6 +13,7 @@
 #include "node/core/control/catalog_machine.h"
 #include "node/core/control/command_tables.h"
 #include "node/events/audit_entry.h"
+#include "node/events/audit_sentence.h"
 #include "raft/surviving_state.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
@@ -84,7 +85,7 @@ static json_t *audit_after(struct catalog_txn *txn, struct parting *parting)
     AUDIT_FOR_EACH (record, txn, shared) {
         json_t *entry = audit_entry_json(txn, &record, true);
 
-        json_object_set_new(entry, "sentence", audit_sentence_json(txn, &record));
+        json_object_set_new(entry, "sentence", audit_sentence_json(txn, &record, NULL));
         /* Scripts select by this key, and any lost change can matter. */
         json_object_set_new(entry, "is_urgent", json_true());
         json_array_append_new(list, entry);

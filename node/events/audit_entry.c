@@ -2,8 +2,6 @@
 
 #include "base/digest.h"
 #include "base/json.h"
-#include "node/events/event.h"
-#include "node/events/sentence.h"
 #include "promotion/wording/sentence.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/origins.h"
@@ -46,19 +44,4 @@ json_t *audit_entry_json(struct catalog_txn *txn, const struct audit_record *rec
     json_object_set_new(entry, "after", document_of(record->after));
     json_object_set_new(entry, "origin", is_whole ? origin_json(record->origin) : json_null());
     return entry;
-}
-
-json_t *audit_sentence_json(struct catalog_txn *txn, const struct audit_record *record)
-{
-    json_t *event = json_pack("{s:o, s:o}", "type", json_of_text(record->kind), "data",
-                              event_data_of_audit(txn, record));
-    struct buffer text;
-    json_t *sentence;
-
-    buffer_init(&text, EVENT_SENTENCE_MAX + 1);
-    event_sentence(&text, event);
-    sentence = json_of_text(buffer_view(&text));
-    buffer_release(&text);
-    json_decref(event);
-    return sentence;
 }

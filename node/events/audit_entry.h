@@ -14,7 +14,5 @@ struct catalog_txn;
 struct bytes audit_object_of(const struct audit_record *record);
 /* Unless is_whole is set, the digest, the client's address and the job are null. */
 json_t *audit_entry_json(struct catalog_txn *txn, const struct audit_record *record, bool is_whole);
-/* The record in the words of its event, as a string. */
-json_t *audit_sentence_json(struct catalog_txn *txn, const struct audit_record *record);
 
 #endif

@@ -3,9 +3,9 @@
 #include "base/bytes.h"
 #include "base/controls.h"
 #include "base/json.h"
-#include "base/nearest.h"
 #include "base/text/letters.h"
 #include "node/events/event.h"
+#include "node/events/sentence_forms.h"
 #include "promotion/reports/severity.h"
 #include "promotion/wording/migrations/remedy.h"
 
@@ -16,103 +16,6 @@ constexpr int NAME_SIZE = 200;
 constexpr int QUOTE_SIZE = 300;
 constexpr int DIGEST_SHOWN = 19; /* "sha256:" and twelve digits. */
 constexpr int LIST_SHOWN = 3;
-
-/* {word} stands for a row of words[], or else for that member of the event's data or details. */
-struct form {
-    const char *type, *text;
-    const char *quote;   /* The member whose text follows a colon, if it has one. */
-    const char *removal; /* The text for a rollback in which no image enters. */
-    /* The event's reader may want to decide about this member, so the sentence ends with it. */
-    const char *named;
-};
-
-/* Other types get a sentence from their names, in add_general(). */
-static const struct form forms[] = {
-    {"image.tagged", "{actor} set {repository}:{tag} to {digest}", NULL},
-    {"image.untagged", "{actor} removed the tag {repository}:{tag}, which was {digest}", NULL},
-    {"events.dropped", "events were dropped before they were read", "count"},
-    {"webhook.test", "{actor} tested the webhook {object}", NULL},
-    {"promotion.requested", "{actor} requested that {images} {enter} {stage}", "reason",
-     "{actor} requested {removal}", "promotion"},
-    {"promotion.awaiting-approval", "{images} {wait} for {approvers} to {enter} {stage}", NULL,
-     "{removal} waits for {approvers}", "promotion"},
-    {"promotion.approved", "{actor} approved {images} for {stage}", "comment",
-     "{actor} approved {removal}", "promotion"},
-    {"promotion.rejected", "{actor} rejected {images} for {stage}", "comment",
-     "{actor} rejected {removal}"},
-    {"promotion.decision-refused", "{actor} may not approve or reject {images} for {stage}", "text",
-     "{actor} may not approve or reject {removal}"},
-    {"promotion.refused", "{images} could not {enter} {stage}", "text", "{removal} was refused"},
-    {"promotion.replanned", "the promotion of {images} to {stage} has a new plan", NULL,
-     "{removal} has a new plan", "promotion"},
-    {"promotion.committed", "{images} {entered} {stage}", NULL, "{removal} took effect"},
-    {"promotion.cancelled", "{actor} cancelled the promotion of {images} to {stage}", "reason",
-     "{actor} cancelled {removal}"},
-    {"promotion.superseded", "the promotion of {images} to {stage} was superseded", "text",
-     "{removal} was superseded"},
-    {"promotion.left-out", "{repository}:{tag} is not promoted to {stage}", "text"},
-    {"override.given", "{actor} agreed to override {gates} for {images} in {stage}", "reason",
-     "{actor} agreed to override {gates} for {removal}", "promotion"},
-    {"override.refused", "{actor} may not override {gates} for {images} in {stage}", "text",
-     "{actor} may not override {gates} for {removal}"},
-    {"override.used", "{images} {entered} {stage} with gate {id} overridden", "detail",
-     "{removal} took effect with gate {id} overridden"},
-    {"webhook.asked", "gate {gate} will respond later about {images} for {stage}", "text",
-     "gate {gate} will respond later about {removal}"},
-    {"webhook.failed", "gate {gate} got no response about {images} for {stage}", "text",
-     "gate {gate} got no response about {removal}"},
-    {"webhook.approved", "gate {gate} approved {images} for {stage}", "text",
-     "gate {gate} approved {removal}"},
-    {"webhook.rejected", "gate {gate} rejected {images} for {stage}", "text",
-     "gate {gate} rejected {removal}"},
-    {"status.reported", "{actor} reported {state} for check {context} of {digest}", NULL},
-    {"stage.imported", "{actor} imported images into {repository}, in stage {stage}", NULL},
-    {"vulnerability.found",
-     "{vulnerability} ({severity}) {changed} in {stage}, first in {repository}:{tag}{others}",
-     NULL},
-    {"vulnerability.summary",
-     "vulnerabilities that are new, more severe or now fixable: {counts}, in {places}; the worst: "
-     "{worst}",
-     NULL},
-    {"exception.added", "{author} accepted {accepted} until {until}", "reason"},
-    {"exception.changed", "{author} changed the exception {object} to {accepted} until {until}",
-     "reason"},
-    {"exception.removed", "{actor} deleted the exception for {accepted}", NULL},
-    {"exception.expiring", "the exception by {author} for {accepted} expires at {until}", "reason"},
-    {"exception.expired", "the exception by {author} for {accepted} has expired", NULL},
-    {"freeze.opened", "{actor} froze {scope}", "reason"},
-    {"freeze.scheduled", "{actor} scheduled a freeze of {scope} from {starts}", "reason"},
-    {"freeze.closed", "{actor} lifted the freeze of {scope}", "lifted_because"},
-    {"quarantine.set", "{actor} quarantined {digest}", "reason"},
-    {"quarantine.cleared", "{actor} lifted the quarantine of {digest}", "lifted_because"},
-    {"automatic.held", "automatic promotions to {scope} are paused", "reason"},
-    {"automatic.released", "automatic promotions to {scope} were resumed", "lifted_because"},
-    {"policy.changed", "{actor} changed pipeline {pipeline}", NULL},
-    {"policy.deleted", "{actor} deleted pipeline {pipeline}", NULL},
-    {"policy.change-proposed", "a change by {actor} is waiting for approval in pipeline {pipeline}",
-     .named = "revision"},
-    {"policy.change-approved", "{actor} approved a change in pipeline {pipeline}",
-     .named = "revision"},
-    {"policy.change-rejected", "{actor} rejected a change in pipeline {pipeline}",
-     .named = "revision"},
-    {"policy.change-made", "a change in pipeline {pipeline} was approved and applied",
-     .named = "revision"},
-    {"login.accepted", "{actor} logged in to the web UI", NULL},
-    {"login.refused", "wrong passwords were entered for {object}", "wrong_passwords"},
-    {"default.changed", "the upgrade changed a default that applies to {object}", NULL},
-    {"member.added", "node {object} joined the cluster", NULL},
-    {"member.changed", "node {object} has new addresses or a new zone, weight or vote", NULL},
-    {"member.removed", "node {object} left the cluster", NULL},
-    {"site.added", "{actor} created the standby site {object}", NULL},
-    {"site.changed", "{actor} {site_change}", NULL},
-    {"site.removed", "{actor} deleted the standby site {object}", NULL},
-    {"join-token.used", "a node used a join token", NULL},
-    {"blobs.released", "{actor} ended the time in which deleted images can be restored", NULL},
-    {"blob.forgotten", "{actor} accepted the loss of the scan findings {object}", NULL},
-    {"blob.repaired", "{actor} repaired the lost blob {object}", NULL},
-    {"copy.damaged", "node {node} found its copy of {digest} damaged", NULL},
-    {"copy.missing", "node {node} found its copy of {digest} missing", NULL},
-};
 
 /* The details come first: the reason for an override is not that of its promotion. */
 static const json_t *member(const json_t *data, const char *name)
@@ -390,15 +293,39 @@ static void add_site_change(struct buffer *out, const json_t *data)
                                                                   : " the active site");
 }
 
+/* The first document of a pipeline has an empty "previous". */
+static void add_created_or_changed(struct buffer *out, const json_t *data)
+{
+    const json_t *previous = member(data, "previous");
+
+    buffer_append_string(
+        out, json_is_string(previous) && json_string_length(previous) == 0 ? "created" : "changed");
+}
+
+static void add_passed(struct buffer *out, const json_t *data)
+{
+    buffer_append_string(out, json_is_true(member(data, "passed")) ? "passed" : "did not pass");
+}
+
 static const struct {
     const char *name;
     void (*add)(struct buffer *out, const json_t *data);
 } words[] = {
-    {"actor", add_actor},         {"digest", add_digest},     {"images", add_images},
-    {"approvers", add_approvers}, {"wait", add_wait},         {"enter", add_enter},
-    {"entered", add_entered},     {"scope", add_scope},       {"changed", add_changed},
-    {"others", add_others},       {"accepted", add_accepted}, {"site_change", add_site_change},
+    {"actor", add_actor},
+    {"digest", add_digest},
+    {"images", add_images},
+    {"approvers", add_approvers},
+    {"wait", add_wait},
+    {"enter", add_enter},
+    {"entered", add_entered},
+    {"scope", add_scope},
+    {"changed", add_changed},
+    {"others", add_others},
+    {"accepted", add_accepted},
+    {"site_change", add_site_change},
     {"removal", add_removal},
+    {"passed", add_passed},
+    {"created_or_changed", add_created_or_changed},
 };
 
 static void add_word(struct buffer *out, const json_t *data, const char *name)
@@ -430,7 +357,7 @@ static void add_text(struct buffer *out, const json_t *data, const char *text)
     }
 }
 
-static void add_form(struct buffer *out, const json_t *data, const struct form *form)
+static void add_form(struct buffer *out, const json_t *data, const struct sentence_form *form)
 {
     const json_t *quote = form->quote != NULL ? member(data, form->quote) : NULL;
     bool removes = form->removal != NULL &&
@@ -472,55 +399,42 @@ static void add_warning(struct buffer *out, const json_t *data)
     }
 }
 
-/* Types are "noun.verb": "admin changed the user alice", "backup began, by admin". */
+/* "admin changed the user alice". A type of a later version gets "gadget g1 polished, by admin". */
 static void add_general(struct buffer *out, const json_t *data, struct bytes type)
 {
-    static const char *const transitive[] = {"added",   "changed",  "deleted",
-                                             "removed", "restored", NULL};
     ptrdiff_t dot = bytes_find(type, '.');
-    struct bytes noun = bytes_slice(type, 0, dot < 0 ? type.size : (size_t)dot);
-    struct bytes object = json_member_bytes(data, "object");
-    struct bytes actor = json_member_bytes(data, "actor");
-    char verb[NAME_SIZE];
+    struct bytes start = bytes_slice(type, 0, dot < 0 ? type.size : (size_t)dot);
+    struct bytes verb = bytes_slice(type, start.size + 1, type.size);
+    const char *noun = sentence_noun_of(type);
 
-    snprintf(verb, sizeof verb, BYTES_FMT, BYTES_ARG(bytes_slice(type, noun.size + 1, type.size)));
-    bool is_active = actor.size > 0 && name_is_listed(verb, transitive);
+    if (noun != NULL) {
+        add_actor(out, data);
+        buffer_print(out, " " BYTES_FMT " %s ", BYTES_ARG(verb), noun);
+        add_name(out, json_member_bytes(data, "object"));
+        return;
+    }
+    add_name(out, start);
+    add_text(out, data, text_of(data, "object").size > 0 ? " {object} " : " ");
+    add_name(out, verb);
+    add_text(out, data, text_of(data, "actor").size > 0 ? ", by {actor}" : "");
+}
 
-    if (is_active) {
-        add_name(out, actor);
-        buffer_print(out, " %s the ", verb);
-    }
-    add_name(out, noun);
-    if (object.size == 0) {
-        object = json_member_bytes(data, "repository");
-    }
-    if (object.size > 0 && !bytes_equal(object, noun)) {
-        buffer_append_byte(out, ' ');
-        add_name(out, object);
-    }
-    if (dot >= 0 && !is_active) {
-        buffer_append_byte(out, ' ');
-        add_name(out, bytes_of_string(verb));
-    }
-    if (actor.size > 0 && !is_active) {
-        buffer_append_string(out, ", by ");
-        add_name(out, actor);
-    }
+void event_sentence_fit(struct buffer *out, struct bytes text)
+{
+    add_cut(out, text, EVENT_SENTENCE_MAX + 1);
 }
 
 void event_sentence(struct buffer *out, const json_t *cloudevent)
 {
     const json_t *data = json_object_get(cloudevent, "data");
     struct bytes type = json_member_bytes(cloudevent, "type");
-    const struct form *form = NULL;
+    const struct sentence_form *form;
     struct buffer whole;
 
     if (bytes_starts_with(type, BYTES_LITERAL(EVENT_TYPE_PREFIX))) {
         type = bytes_slice(type, strlen(EVENT_TYPE_PREFIX), type.size);
     }
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0] && form == NULL; i++) {
-        form = bytes_equal_string(type, forms[i].type) ? &forms[i] : NULL;
-    }
+    form = sentence_form_of(type);
     buffer_init(&whole, (size_t)4 * EVENT_SENTENCE_MAX);
     if (form != NULL) {
         add_form(&whole, data, form);
@@ -528,6 +442,6 @@ void event_sentence(struct buffer *out, const json_t *cloudevent)
     } else {
         add_general(&whole, data, type);
     }
-    add_cut(out, buffer_view(&whole), EVENT_SENTENCE_MAX + 1);
+    event_sentence_fit(out, buffer_view(&whole));
     buffer_release(&whole);
 }

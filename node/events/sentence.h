@@ -13,5 +13,7 @@ constexpr unsigned EVENT_SENTENCE_MAX = 1024;
 /* Append what a CloudEvent of event_cloudevent() says, as one line of plain text without control
  * characters, of at most EVENT_SENTENCE_MAX bytes. Any other JSON is safe, too. */
 void event_sentence(struct buffer *out, const json_t *cloudevent);
+/* Append any text as such a line. */
+void event_sentence_fit(struct buffer *out, struct bytes text);
 
 #endif

@@ -11,7 +11,9 @@
 #include "node/api/promotion/sight.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
+#include "node/events/audit_account.h"
 #include "node/events/audit_entry.h"
+#include "node/events/audit_sentence.h"
 #include "node/events/event.h"
 #include "node/http/exchange.h"
 #include "node/http/key_limits.h"
@@ -38,7 +40,7 @@ constexpr int LIST_MAX = 1000;
 /* An answer ends after the record that makes it longer than this. */
 constexpr unsigned LIST_SIZE = 4 * 1024 * 1024;
 /* Records to examine for one answer if most of them may be left out: in lists with the newest
- * first, and for one person. */
+ * first, for one person, and about one account. */
 constexpr unsigned EXAMINED_MAX = 5000;
 
 enum filter { PIPELINE, PROMOTION, KIND, ACTION, ACTOR, FROM, OBJECT, FILTERS };
@@ -50,6 +52,7 @@ struct listing {
     struct bytes filters[FILTERS]; /* Empty: no such filter. */
     char from[INET6_ADDRSTRLEN];   /* Storage for filters[FROM]. */
     struct bytes digest;           /* Only records that name it; empty: all. */
+    struct bytes account;          /* Only what it did, and what was done to it; empty: all. */
     uint64_t n, last;              /* last: number of the last record examined. */
     uint64_t before, since_ms, left;
     uint64_t end; /* Number of the first record that is too late for ?until=; 0: no limit. */
@@ -101,7 +104,8 @@ static bool is_wanted(const struct listing *listing, const struct audit_record *
             return false;
         }
     }
-    return names_digest(record, listing->digest);
+    return names_digest(record, listing->digest) &&
+           (listing->account.size == 0 || audit_concerns_account(record, listing->account));
 }
 
 /* --- the records that a caller may see -------------------------------------------------------- */
@@ -145,7 +149,8 @@ static void add_entry(struct listing *listing, const struct audit_record *record
     json_t *entry = audit_entry_json(listing->txn, record, listing->caller == NULL);
 
     if (listing->wants_sentences && has_sentence) {
-        json_object_set_new(entry, "sentence", audit_sentence_json(listing->txn, record));
+        json_object_set_new(entry, "sentence",
+                            audit_sentence_json(listing->txn, record, &listing->size));
     }
     json_array_append_new(listing->list, entry);
     listing->size += record->details.size + record->before.size + record->after.size;
@@ -391,6 +396,7 @@ static enum error read_filters(struct api_call *call, struct listing *listing)
     for (size_t i = 0; i < FILTERS; i++) {
         listing->filters[i] = api_query(call, filter_names[i]);
     }
+    listing->account = api_query(call, "account");
     error = check_action(call, listing->filters[KIND]);
     error = error != OK ? error : check_action(call, listing->filters[ACTION]);
     return error != OK ? error : read_from(listing, call->why);
@@ -466,7 +472,9 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
         /* The filter would reveal addresses that are hidden. */
         listing->filters[FROM] = BYTES_NONE;
     }
-    listing->left = listing->is_newest_first || listing->caller != NULL ? EXAMINED_MAX : UINT64_MAX;
+    listing->left = listing->is_newest_first || listing->caller != NULL || listing->account.size > 0
+                        ? EXAMINED_MAX
+                        : UINT64_MAX;
     listing->list = json_array();
     if (listing->is_newest_first) {
         list_newest(listing);
@@ -477,6 +485,9 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
                              (json_int_t)listing->last, "cluster",
                              json_of_text(event_history(call->txn)), "cut", cut, "actions",
                              query_is(call->exchange, "actions", "true") ? actions_json() : NULL);
+    if (listing->left == 0 && !listing->is_newest_first) {
+        json_object_set_new(call->answer, "more", json_true());
+    }
     return OK;
 }
 

@@ -22,7 +22,8 @@ export const audit = {
         const isFiltered = Object.values(auditFilters(query)).some(Boolean);
 
         return [
-            heading('Audit trail', exportButton('audit.csv', AUDIT_COLUMNS, () => auditExport(auditFilters(query)))),
+            heading(query.account ? `Audit trail of ${query.account}` : 'Audit trail',
+                exportButton('audit.csv', AUDIT_COLUMNS, () => auditExport(auditFilters(query)))),
             auditForm(query, actions, isFiltered),
             entries.length > 0
                 ? table(['time', 'user', 'what happened', 'details'], entries.map(auditRow), 'audit')
@@ -35,9 +36,9 @@ export const audit = {
 };
 
 function auditFilters(query) {
-    const {actor, action, object, digest, since, until} = query;
+    const {account, actor, action, object, digest, since, until} = query;
 
-    return {actor, action, object, digest, since, until};
+    return {account, actor, action, object, digest, since, until};
 }
 
 function auditForm(query, actions, isFiltered) {
@@ -47,7 +48,8 @@ function auditForm(query, actions, isFiltered) {
     const timeField = (label, name) => field(label, {type: 'datetime-local', name, value: localTime(query[name])});
     const filters = form('audit', 'Filter', apply, h('div', {class: 'row'},
         timeField('From (your time)', 'since'), timeField('Until', 'until'),
-        field('User', {name: 'actor', value: query.actor}),
+        field('Done by', {name: 'actor', value: query.actor}),
+        field('Done by or to', {name: 'account', value: query.account}),
         choice('Action', 'action', [['', 'any'], ...actions], query.action),
         field('Object', {name: 'object', value: query.object, placeholder: 'alice, dev/web:1.0'}),
         field('Digest', {name: 'digest', value: query.digest, placeholder: 'sha256:…',

@@ -76,7 +76,7 @@ def test_a_user_changes_only_as_named(node, name, secret):
     entry = run(node, "audit", "list", "--object", name, "-q").split()[-1]
     assert "Before:" in run(node, "audit", "show", entry)
     table = run(node, "audit", "list", "--object", name)
-    assert "-approve:prod/**" in table and "{" not in table
+    assert "lost pull:dev/**, approve:prod/**" in table and "{" not in table
     assert len(json.loads(run(node, "audit", "list", "--object", name, "-o", "json"))["entries"]) == 4
 
 

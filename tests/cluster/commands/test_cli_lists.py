@@ -54,7 +54,7 @@ def test_limit_keeps_the_newest_rows(cluster, run):
     shop("tag", "list", repository, "--deleted", "--limit", "1", code=64)
 
 
-def test_the_audit_trail_has_sentences_only_at_a_terminal(cluster, run):
+def test_the_audit_trail_has_sentences_only_in_its_table(cluster, run):
     shop = Shop(cluster, run)
     shop.release("web", "1.0")
     words = ("audit", "list", "--action", "promotion.requested", "--limit", "1")
@@ -62,7 +62,7 @@ def test_the_audit_trail_has_sentences_only_at_a_terminal(cluster, run):
     with Terminal(*words, env=shop.env, columns=200) as terminal:
         shown = terminal.wait()
     assert "closure_hash" not in shown and shop.prod in shown and "1.0" in shown, shown
-    assert "closure_hash" in shop(*words).stdout
+    assert f"requested that web 1.0 enter {shop.prod}" in shop(*words).stdout
     assert "sentence" not in shop.json(*words)["entries"][0]
 
 

@@ -383,7 +383,7 @@ def test_new_defaults_delete_nothing_and_are_in_the_audit_trail(fresh_cluster, r
     pushes.check()
     assert tags() == kept
     assert {entry["object"]: set(entry["after"]) for entry in entries()} == CHANGED and len(entries()) == len(CHANGED)
-    assert "undo: 3d -> 7d" in command.run(cluster, "audit", "list", "--object", "retention/builds")
+    assert "undo from 3d to 7d" in command.run(cluster, "audit", "list", "--object", "retention/builds")
     for image in ("dev/web:1", "shop/web:a"):
         command.run(cluster, "tag", "restore", image, "--yes")
     assert b"\ncaisson_metrics_complete 1\n" in cluster.call(1, "/metrics", auth=prometheus).body

@@ -114,7 +114,7 @@ static void test_sentence__says_what_happened(void **)
          "ann froze stage prod of pipeline shop: x"},
         {"member.removed", "'object':'node-3'", "node node-3 left the cluster"},
         {"events.dropped", "'count':12", "events were dropped before they were read: 12"},
-        {"join-token.added", "'actor':'ann','object':'join-token'", "ann added the join-token"},
+        {"join-token.added", "'actor':'ann','object':'join-token'", "ann created a join token"},
         {"join-token.used", "'actor':'join','object':'join-token'", "a node used a join token"},
         {"gadget.polished", "'actor':'ann','object':'g1'", "gadget g1 polished, by ann"},
     };
