@@ -31,9 +31,9 @@ constexpr unsigned UNDER_WAY_MANY_MS = 30000;
 const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_NO_QUORUM] = {"no_quorum", "Start the nodes that are down, or repair the network.",
                            true},
-    [PROBLEM_OLD_LEVEL] = {"old_level",
-                           "Upgrade and start all nodes. If one is lost, run caisson node delete.",
-                           true},
+    [PROBLEM_OLD_LEVEL] =
+        {"old_level",
+         "Upgrade and start all nodes. If one is lost, run `caisson node delete NAME`.", true},
     [PROBLEM_TOO_FEW_DISKS] = {"too_few_disks",
                                "Repair the disks of the nodes that are not ready, and start those "
                                "that are down. Pulls continue on the other nodes.",
@@ -63,7 +63,7 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_CLONE] =
         {"clone",
          "A copy of the node's disk was started, which can cause lost writes. Stop the copy "
-         "immediately. Then run caisson doctor on both machines, and follow its advice.",
+         "immediately. Then run `caisson doctor` on both machines, and follow its advice.",
          true},
     [PROBLEM_STATES_DIFFER] = {"states_differ",
                                "Keep the logs of all nodes, and report this as a bug.", true},
@@ -78,12 +78,12 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_LOST_FILES] =
         {"lost_files",
          "Do not stop the node, which is trying to write the files again from its memory. If this "
-         "persists, run caisson backup create now, and read the node's log.",
+         "persists, run `caisson backup create PLACE` now, and read the node's log.",
          true},
     [PROBLEM_MISSING_BLOBS] =
         {"missing_blobs",
          "The node fetches what the other nodes have. If a disk is not mounted, mount it and "
-         "restart the node. If the files are gone for good, run caisson scrub run on that node.",
+         "restart the node. If the files are gone for good, run `caisson scrub run --node NAME`.",
          true},
     [PROBLEM_LOG_LINK] =
         {"log_link",
@@ -94,8 +94,8 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_CLIENT_PORT] = {"client_port", "Check that node's listen key and firewall.", true},
     [PROBLEM_LOST_CONTENT] =
         {"lost_content",
-         "Run caisson cluster status to list the affected images and receipts. Push the images "
-         "again, rescan the images of the receipts, or run caisson backup repair PLACE.",
+         "Run `caisson cluster status` to list the affected images and receipts. Push the images "
+         "again, rescan the images of the receipts, or run `caisson backup repair PLACE`.",
          true},
     [PROBLEM_FEW_COPIES] = {"few_copies", "", false},
     [PROBLEM_NO_ROOM] = {"no_room",
@@ -108,7 +108,7 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
         {"standby_node",
          "Check that node, and the link between the sites. Pushes do not wait for it.", false},
     [PROBLEM_SITE_BEHIND] = {"site_behind",
-                             "Run caisson site list. Check the link between the sites, and the "
+                             "Run `caisson site list`. Check the link between the sites, and the "
                              "nodes and disks of the standby site.",
                              false},
     [PROBLEM_UNKNOWN] = {"unknown",
@@ -257,7 +257,7 @@ static void judge_health(struct judge *judge, const struct node_facts *node)
     } else if (health == HEALTH_UNKNOWN && node->told->is_one_way) {
         /* Its reports need that connection, so only the member itself knows the error. */
         add(judge, PROBLEM_LOG_LINK, node, NULL,
-            "%s cannot connect to the Raft port of %s: run caisson status on %s for the cause",
+            "%s cannot connect to the Raft port of %s: run `caisson status` on %s for the cause",
             name, judge->view->node_name, name);
     } else if (health == HEALTH_UNKNOWN && !node->is_joining) {
         if (judge->view->log.health != HEALTH_STUCK) {
@@ -286,7 +286,7 @@ static void judge_troubles(struct judge *judge, const struct node_facts *node)
     if (is_self ? own->write_failure.text[0] != '\0'
                 : (node->troubles & TROUBLE_CANNOT_WRITE) != 0) {
         add(judge, PROBLEM_CANNOT_WRITE, node, NULL, "%s cannot store copies: %s", name,
-            is_self ? own->write_failure.text : "run caisson doctor on that node for the cause");
+            is_self ? own->write_failure.text : "run `caisson doctor` on that node for the cause");
     }
     if (is_self ? own->is_full : (node->troubles & TROUBLE_REPAIR_FULL) != 0) {
         add(judge, PROBLEM_NO_ROOM_FOR_COPIES, node, NULL,
@@ -622,7 +622,8 @@ static void judge_standby_site(const struct judge *active)
 
     if (site->n_nodes == 0) {
         add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL,
-            "the standby site %s has no nodes: join them with `caisson cluster join --site %s`",
+            "the standby site %s has no nodes: join them with `caisson cluster join --site %s "
+            "--peer ADDRESS`",
             site->name, site->name);
     } else if (site->lag_ms == SITE_LAG_UNKNOWN) {
         add(&judge, PROBLEM_SITE_BEHIND, NULL, NULL, "the lag of the standby site %s is unknown",

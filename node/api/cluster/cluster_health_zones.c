@@ -101,7 +101,7 @@ static void judge_layout(const struct zone_judge *judge)
         if (2 * out->list[i].n_voters >= judge->n_voters) {
             conclude(out, HEALTH_ANSWER_NO,
                      "%s has %zu of %zu votes, so the others have no quorum without it; give each "
-                     "zone fewer than half with `caisson node update NAME --votes yes|no`",
+                     "zone fewer than half with `caisson node update NAME --votes no`",
                      judge->titles[i], out->list[i].n_voters, judge->n_voters);
         }
     }

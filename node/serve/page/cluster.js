@@ -5,6 +5,7 @@ import {sentence} from './decisions.js';
 import {bar, facts, h, heading, mark, section, table} from './elements.js';
 import {ago, bytes, code, count, day, duration} from './formats.js';
 import {readOnlyNote} from './repositories.js';
+import {me} from './visit.js';
 
 const CLOCK_MOST_MS = 5000; /* Larger differences of a clock are shown. */
 const SOON_DAYS = 30;       /* Certificates that expire sooner are highlighted. */
@@ -37,34 +38,49 @@ export const cluster = {
 
         return {state: withoutNoise(state), drill: drills[0], readOnly};
     },
-    draw({state, drill, readOnly}) {
-        const isSingle = state.members.length === 1;
-
-        return [
-            isSingle ? singleVerdict(state) : clusterVerdict(state),
-            state.warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
-            readOnly.map(readOnlyNote),
-            state.sites && section('Sites', table(['site', 'role', 'nodes up', 'lag', 'missing content'],
-                state.sites.map(siteCells))),
-            section('Nodes', table(
-                ['node', ...state.sites ? ['site'] : [], ...state.hasLabels ? ['zone', 'weight', 'share'] : [],
-                    'role', 'replication', 'disk', 'clock', 'certificates', 'version'],
-                state.members.map((one) => [one.name, ...state.sites ? [one.site] : [],
-                    ...state.hasLabels ? labelCells(one) : [], ...stateCells(one)]))),
-            h('div', {class: 'columns'},
-                section('Content', h('div', {class: 'card'}, contentFacts(state))),
-                state.bucket && section('Bucket', h('div', {class: 'card'}, bucketFacts(state.bucket))),
-                (drill || !isSingle) && section('Last failover drill', h('div', {class: 'card'},
-                    drill ? drillFacts(drill) : h('p', {}, 'No drill has run yet.',
-                        state.can_lose_a_node.yes && [' Start one with ', code('caisson drill run'), '.']))))
-        ];
-    }
+    whyOutdated: ({state}) => !state.hasQuorum && 'This node has no quorum, so it may not know of recent changes.',
+    draw: (data) => [
+        data.state.members.length === 1 ? singleVerdict(data.state) : clusterVerdict(data.state),
+        data.state.warnings.map((text) => h('p', {class: 'wait'}, withCommands(sentence(text)))),
+        clusterParts(data)],
+    drawOutdated: (data) => [
+        heading('The state of the cluster is unknown'),
+        h('p', {class: 'lead'}, mark('wait', 'Do not take a node down now')),
+        h('p', {}, 'The node that served this page does not respond. Open the address of another node. ',
+            'The last known state follows.'),
+        h('div', {class: 'last-known'}, clusterParts(data))]
 };
+
+function clusterParts({state, drill, readOnly}) {
+    return [
+        readOnly.map(readOnlyNote),
+        state.sites && section('Sites', table(['site', 'role', 'nodes up', 'lag', 'missing content'],
+            state.sites.map(siteCells))),
+        section('Nodes', table(
+            ['node', ...state.sites ? ['site'] : [], ...state.hasLabels ? ['zone', 'weight', 'share'] : [],
+                'role', 'replication', 'disk', 'clock', 'certificates', 'version'],
+            state.members.map((one) => [one.name, ...state.sites ? [one.site] : [],
+                ...state.hasLabels ? labelCells(one) : [], ...stateCells(one)]))),
+        h('div', {class: 'columns'},
+            section('Content', h('div', {class: 'card'}, contentFacts(state))),
+            state.bucket && section('Bucket', h('div', {class: 'card'}, bucketFacts(state.bucket))),
+            (drill || state.members.length > 1) && section('Last failover drill', h('div', {class: 'card'},
+                drill ? drillFacts(drill) : h('p', {}, 'No drill has run yet.',
+                    me.administrator && state.can_lose_a_node.yes &&
+                        withCommands(' Start one with `caisson drill run`.')))))
+    ];
+}
+
+/* The server puts commands between backticks, which a reader must not copy with them. */
+function withCommands(text) {
+    return text.split('`').map((piece, i) => (i % 2 === 1 ? code(piece) : piece));
+}
 
 function clusterVerdict({can_lose_a_node: {yes, answer, why}, can_lose_a_zone: zones, problems}) {
     return [
         heading(yes ? 'You can take any one node down' : 'Do not take a node down now'),
-        h('p', {class: 'lead'}, mark(yes ? 'good' : answer === 'unknown' ? 'wait' : 'bad', sentence(why))),
+        h('p', {class: 'lead'},
+            mark(yes ? 'good' : answer === 'unknown' ? 'wait' : 'bad', withCommands(sentence(why)))),
         zones && zoneNote(zones),
         problems.map((problem) => problemNote(problem, why))];
 }
@@ -113,6 +129,7 @@ function withoutNoise(state) {
             isBehind: one.is_behind,
             missing: one.missing_bytes > 0 ? bytes(one.missing_bytes) : 'none'
         })),
+        hasQuorum: state.has_quorum,
         space: state.space,
         can_lose_a_node: canLose,
         can_lose_a_zone: state.can_lose_a_zone,
@@ -135,15 +152,15 @@ function zoneNote({yes, answer, why}) {
     const lead = yes ? 'The cluster can lose any one zone'
         : answer === 'no' ? 'The cluster cannot lose a zone' : 'It is not known whether the cluster can lose a zone';
 
-    return h('p', {}, mark(yes ? 'good' : 'wait', sentence(`${lead}: ${why}`)));
+    return h('p', {}, mark(yes ? 'good' : 'wait', withCommands(sentence(`${lead}: ${why}`))));
 }
 
 /* The lead has the text of one problem already. */
 function problemNote({text, remedy, urgent}, lead) {
     if (text === lead) {
-        return remedy && h('p', {}, remedy);
+        return remedy && h('p', {}, withCommands(remedy));
     }
-    return h('p', {}, mark(urgent ? 'bad' : 'wait', sentence(text)), remedy && ` ${remedy}`);
+    return h('p', {}, mark(urgent ? 'bad' : 'wait', withCommands(sentence(text))), ' ', withCommands(remedy ?? ''));
 }
 
 function progressMark(health, behind) {
@@ -204,7 +221,7 @@ function bucketFacts(bucket) {
         ['Lost objects', bucket.missing_objects > 0 ? mark('bad', String(bucket.missing_objects)) : 'none'],
         bucket.unreadable_objects > 0
             && ['Lost objects that are unreadable',
-                mark('bad', `${bucket.unreadable_objects}: run caisson status to see the cause`)],
+                mark('bad', String(bucket.unreadable_objects), withCommands(': run `caisson status` for the cause'))],
         ['Cache on this node', `${bytes(bucket.cache_bytes)} of ${bytes(bucket.cache_limit_bytes)}`]);
 }
 

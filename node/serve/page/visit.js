@@ -3,12 +3,13 @@
 import {placeOf} from './addresses.js';
 import {follow, get, optional, Refusal, Silence} from './calls.js';
 import {formNamed} from './controls.js';
-import {notice, say, sentence} from './decisions.js';
+import {say, sentence} from './decisions.js';
 import {closeDialogs} from './dialog.js';
 import {h, heading, onlyThere, the} from './elements.js';
 import {keep} from './keep.js';
 import {hasPublicImages, logIn} from './login.js';
 import {drawTop} from './menu.js';
+import {sayCurrent, sayOutdated} from './outdated.js';
 import {findRepository, splitReference} from './references.js';
 import {checkSession, suspectSession, takeSessionEnd} from './session.js';
 import {VIEWS} from './views.js';
@@ -20,6 +21,8 @@ export let me = null;                     /* GET /session, or VISITOR; null: not
 /** @type {any} */
 export let visit = {stop() {}};           /* Of the address in the browser's bar; see openView(). */
 let drawn = '';                    /* The view that main shows. */
+/** @type {(() => void) | null | undefined} */
+let redrawOutdated = null;         /* Draws that view anew, if it has a form for data that is out of date. */
 let pressedUntil = 0;              /* performance.now(); a button of the mouse may be down. */
 
 /* A reader without a login, who sees public images and where to get the command line. */
@@ -39,6 +42,8 @@ export function openView() {
 export function forgetReader() {
     me = null;
     drawn = '';
+    redrawOutdated = null;
+    sayCurrent();
 }
 
 /* --- keeping a view up to date ------------------------------------------------------------------------------------ */
@@ -46,6 +51,7 @@ export function forgetReader() {
 const NEWS_MS = 150;    /* The first event loads the view. Without one, it loads after this time. */
 const EVERY_MS = 30000; /* Some data changes with time alone, and a connection may die silently. */
 const RETRY_MS = 2000;
+const LATE_MS = 4000;   /* A node that hangs or has no quorum lets a load wait much longer before it fails. */
 const REST = 3;         /* Rest three times as long as the last load took, however much changes. */
 const REST_MOST_MS = 10000;
 const PRESS_MOST_MS = 2000; /* Menus and windows may swallow the release event. */
@@ -62,10 +68,13 @@ function attend(visiting) {
         return;
     }
     const view = VIEWS[visiting.place.view];
-    const lookAgain = () => look(visiting);
+    let hasLooked = false;
+    const lookAgain = () => {
+        hasLooked = true;
+        look(visiting);
+    };
     const unfollow = me.isVisitor ? null : follow(view.follows, view.about?.(visiting.place) ?? {}, lookAgain);
-    const first = setTimeout(() => visiting.shown === null && !visiting.isLooking && lookAgain(),
-        unfollow ? NEWS_MS : 0);
+    const first = setTimeout(() => !hasLooked && !visiting.isLooking && lookAgain(), unfollow ? NEWS_MS : 0);
     const timer = setInterval(lookAgain, view.every ?? EVERY_MS);
 
     visiting.stop = () => {
@@ -142,7 +151,7 @@ export async function look(visiting) {
     visiting.isOutdated = false;
     try {
         await show(visiting);
-        rest = Math.min(REST_MOST_MS, REST * (performance.now() - began));
+        rest = Math.min(VIEWS[visiting.place.view].every ?? REST_MOST_MS, REST * (performance.now() - began));
     } catch (error) {
         explain(visiting, error);
     } finally {
@@ -157,8 +166,12 @@ export async function look(visiting) {
 
 async function show(visiting) {
     const view = VIEWS[visiting.place.view];
+    const began = performance.now();
+    const late = setTimeout(() => visiting === visit && showSilence(), LATE_MS);
     const checked = checkReader(visiting.place);
-    const [data] = await Promise.all([view.load(visiting.place).finally(() => checked), checked]);
+    const [data] = await Promise.all([view.load(visiting.place).finally(() => checked), checked])
+        .finally(() => clearTimeout(late));
+    const whyOutdated = view.whyOutdated?.(data);
     const text = JSON.stringify(data);
 
     while (performance.now() < pressedUntil) { /* A button that is replaced between press and release gets no click. */
@@ -167,12 +180,24 @@ async function show(visiting) {
     if (visiting !== visit || me === null) {
         return;
     }
-    if (notice.className === 'gone') {
-        say('');
+    if (whyOutdated) {
+        sayOutdated(whyOutdated);
+    } else {
+        sayCurrent(began);
     }
     if (text !== visiting.shown) {
         visiting.shown = text;
         drawMain(visiting.place, view.draw(data, visiting.place));
+        redrawOutdated = view.drawOutdated && (() => drawMain(visiting.place, view.drawOutdated?.(data)));
+    }
+}
+
+/* main may still show the view that the reader has left. */
+function showSilence() {
+    sayOutdated('The registry is not responding.');
+    if (redrawOutdated) {
+        redrawOutdated();
+        visit.shown = '';
     }
 }
 
@@ -181,6 +206,7 @@ function drawMain(place, elements) {
     const putBack = isSame && keep(main);
 
     drawn = `${place.view}/${place.rest}`;
+    redrawOutdated = null;
     main.replaceChildren(...onlyThere([elements]));
     if (putBack) {
         putBack();
@@ -200,9 +226,10 @@ function explain(visiting, error) {
         logIn();
     } else if (isRefused) {
         visiting.shown = '';
+        sayCurrent(performance.now());
         drawMain(visiting.place, [heading(sentence(error.message)), h('p', {class: 'soft'}, sentence(error.hint))]);
     } else if (error instanceof Refusal || error instanceof Silence) {
-        say('The registry is not responding, so what you see may be out of date. Retrying…', 'gone');
+        showSilence();
         if (me?.administrator && !main.querySelector(':scope > :not(.login), form')) { /* There is nothing to see. */
             main.replaceChildren(h('p', {}, h('a', {href: '#/cluster'}, 'See what this node knows about the cluster')));
         }

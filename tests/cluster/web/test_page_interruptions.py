@@ -27,10 +27,10 @@ def test_it_goes_on_without_a_node_and_says_when_there_is_none(shop, open_browse
         page.until(".board td", "1.6.0", 15)
         for node in {1, 2, 3} - {follower}:
             cluster.kill(node)
-        page.until("#notice.gone", "may be out of date")
+        page.until("#outdated", "has been out of date since")
         assert "1.6.0" in page.text(".board td")
         cluster.start()
-        page.until_gone("#notice.gone", "out of date", 20)
+        page.until_gone("#outdated", "out of date", 20)
         shop.push("dev/shop/web", "1.7.0")
         page.until(".board td", "1.7.0", 15)
 
