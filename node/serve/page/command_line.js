@@ -19,7 +19,8 @@ export const commandLine = {
     draw(builds) {
         return [heading('Command line'), builds.length > 0
             ? [h('p', {}, code('caisson'), ' is a single binary that runs on any Linux distribution.'),
-                section('Install', copyable(installLine())),
+                section('Install', location.protocol === 'https:' && privateCaNote(), copyable(installLine())),
+                section('Log in', copyable(`caisson login '${registryUrl()}'`)),
                 section('Download', table(['File', 'Processor', 'SHA-256'], builds.map(buildRow)))]
             : empty('This node does not offer the command line for download', h('p', {},
                 'An administrator can install the package ', code('caisson-cli'),
@@ -35,11 +36,20 @@ function buildRow({architecture, processor, checksum}) {
         h('a', {href: `${file}.sha256`}, code(checksum))];
 }
 
+/* For use between single quotes. */
+function registryUrl() {
+    return `${location.origin}${ROOT.replaceAll("'", '%27')}`;
+}
+
+/* A browser may trust a certificate that programs do not. */
+function privateCaNote() {
+    return h('p', {class: 'soft'}, 'If the registry has a private CA, first export ', code('CURL_CA_BUNDLE'), ' and ',
+        code('CAISSON_CA_FILE'), ' with the absolute path of its certificate.');
+}
+
 /* Always with `uname -m`: on a processor for which the node has no file, the line fails instead of installing the
  * wrong one. */
 function installLine() {
-    const url = `${location.origin}${ROOT.replaceAll("'", '%27')}cli/linux-`;
-
-    return `(cd "$(mktemp -d)" && url='${url}'$(uname -m) && curl -fsSL -o caisson "$url" && ` +
+    return `(cd "$(mktemp -d)" && url='${registryUrl()}cli/linux-'$(uname -m) && curl -fsSL -o caisson "$url" && ` +
         'curl -fsSL "$url.sha256" | sha256sum -c && sudo install caisson /usr/local/bin/)';
 }

@@ -21,6 +21,7 @@ export async function logIn() {
         return; /* The reader may be typing. */
     }
     closeDialogs();
+    document.querySelectorAll('.secret').forEach((one) => one.remove());
     const [{sources, can_log_in: canLogIn = true}, isPublic] = await Promise.all([
         get('access/sources').catch(() => ({sources: []})), hasPublicImages()]);
     if (visit !== before || formNamed('login')) {

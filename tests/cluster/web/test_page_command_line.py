@@ -1,6 +1,7 @@
 """The web page offers the static command line. Any bytes stand in for the program here."""
 import hashlib
 import os
+import shlex
 import subprocess
 
 import pytest
@@ -26,9 +27,12 @@ def test_the_page_links_to_the_files_that_the_node_has(fresh_cluster, open_brows
     for size in (DESK, PHONE):
         page.appear(size, False)
         assert page.problems(axe()) == []
-    line = page.text(".copy code").replace("sudo ", "").replace("/usr/local/bin", str(tmp_path))
+    install, log_in = page.texts(".copy code")
+    line = install.replace("sudo ", "").replace("/usr/local/bin", str(tmp_path))
     subprocess.run(["sh", "-c", line], check=True, timeout=60, env={**os.environ, "TMPDIR": str(tmp_path)})
     assert (tmp_path / "caisson").read_bytes() in (b"amd64", b"arm64")
+    subprocess.run([caisson.BINARY, *shlex.split(log_in)[1:]], check=True, timeout=60, env={
+        "HOME": str(tmp_path), "CAISSON_USER": node.admin[0], "CAISSON_PASSWORD": node.admin[1]})
     visitor = open_browser(node.url(1))
     for way_back in ("#top button", "#top nav a"):
         visitor.press(".login a", "Get the command line")

@@ -45,6 +45,22 @@ def test_a_revocation(shop, open_browser):
     assert is_clear(page)
 
 
+def test_a_deleted_user(shop, open_browser):
+    page, reader = with_key_and_dialog(shop, open_browser)
+    shop.do("DELETE", f"/users/{reader[0]}", None, 204)
+    page.until("form[name=login]")
+    assert is_clear(page)
+
+
+def test_an_expiry(shop, open_browser):
+    """The browser drops the cookie, and nothing happens in the registry that an event could tell."""
+    page, _ = with_key_and_dialog(shop, open_browser)
+    page.debug("Network.clearBrowserCookies", {})
+    page.script("const now = Date.now; Date.now = () => now() + 13 * 3600 * 1000")
+    page.until("form[name=login]", seconds=20)
+    assert is_clear(page)
+
+
 def test_a_logout_reaches_hidden_tabs(shop, open_browser):
     page, _ = with_key_and_dialog(shop, open_browser)
     first = page.driver.current_window_handle
