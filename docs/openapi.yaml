@@ -6292,6 +6292,7 @@ paths:
         - {name: until, in: query, description: Only records from before this time, schema: {$ref: '#/components/schemas/PastTime'}}
         - {name: action, in: query, description: The same as kind, schema: {type: string}}
         - {name: actor, in: query, schema: {type: string}}
+        - {name: account, in: query, description: 'Only what this user or robot did, changes of its account, keys, owner and groups, and wrong passwords for it', schema: {type: string}}
         - {name: from, in: query, description: An IP address, schema: {type: string}}
         - {name: object, in: query, schema: {type: string}}
         - {name: after, in: query, schema: {type: integer}}
@@ -6304,8 +6305,8 @@ paths:
         '200':
           description: >-
             The records in order. Each contains the hash of the previous record. A page can have fewer than n records
-            before the end, so continue with after=last until a page is empty. If the newest come first, continue with
-            before=last until last is 0. Returns 404 if records after the given one were removed from the history
+            before the end, so continue with after=last until a page is empty and lacks more. If the newest come first,
+            continue with before=last until last is 0. Returns 404 if records after the given one were removed from the history
           content:
             application/json:
               schema:
@@ -6314,6 +6315,7 @@ paths:
                 properties:
                   entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
                   last: {type: integer, description: Number of the last record that was examined}
+                  more: {type: boolean, description: 'Only with account: the request examined 5,000 records, and later ones may match'}
                   cluster: {type: string, description: 'The ID of the cluster. It changes with a take-over, a recovery or a restore, and the same numbers may then belong to other records'}
                   cut:
                     type: object
@@ -6337,6 +6339,7 @@ paths:
         - {name: sentences, in: query, description: 'Adds a sentence to each record, unless the caller may not see all of its promotion', schema: {type: boolean}}
         - {name: action, in: query, schema: {type: string}}
         - {name: actor, in: query, schema: {type: string}}
+        - {name: account, in: query, description: 'Only what this user or robot did, changes of its account, keys, owner and groups, and wrong passwords for it', schema: {type: string}}
         - {name: object, in: query, schema: {type: string}}
         - {name: digest, in: query, description: Only records that name the digest, schema: {type: string}}
         - {name: pipeline, in: query, schema: {type: string}}
@@ -8223,7 +8226,7 @@ components:
         from: {description: "The client's IP address as a string, or null if a node acted automatically"}
         digest: {description: 'The hash that the next record has as previous; null if parts of this one are hidden'}
         action: {type: string, description: The same as kind}
-        sentence: {type: string, description: 'Describes the record in plain text; only with sentences=true'}
+        sentence: {type: string, description: 'Describes the record in one sentence of at most 1,024 bytes, with the values before and after; the wording may change; only with sentences=true'}
         object: {type: string, description: 'The changed object, or the promotion or pipeline'}
         before: {description: 'An object with the old values; null for something new'}
         after: {description: 'An object with the new values; null if it was removed'}

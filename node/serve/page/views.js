@@ -30,6 +30,8 @@ import {usage} from './usage.js';
  * @property {string[]} follows kinds of changes (GET /events) after which it loads again
  * @property {(place: import('./addresses.js').Place) => {repository: string}} [about] the one repository whose tags
  *     count
+ * @property {(data: any) => any[]} [drawOutdated] replaces draw while the registry does not respond
+ * @property {(data: any) => string | false} [whyOutdated] a sentence, if data has loaded that may not be current
  * @property {number} [every] ms after which it loads again anyway
  */
 

@@ -71,11 +71,14 @@ class Nodes(caisson.ChildCluster):
             self.serve(node)
         wait_until(self.is_whole, 30, "all nodes vote")
 
+    def more_config(self):
+        return ""
+
     def serve(self, node):
         path = self.dir / f"node-{node}.yaml"
         path.write_text(f"data_dir: {self.data_dir(node)}\nlisten: 127.0.0.1:{self.ports[node - 1]}\nworkers: 1\n"
                         f"tls: {{certificate: {self.dir}/server.pem, key: {self.dir}/server.key}}\n"
-                        "log_segment_size: 9MiB\n")
+                        "log_segment_size: 9MiB\n" + self.more_config())
         with open(self.dir / f"node-{node}.log", "ab") as log:
             self.processes[node] = subprocess.Popen([caisson.BINARY, "serve", "--config", path], stdout=log, stderr=log)
         self.wait_ready([node])
