@@ -16,10 +16,8 @@ from connections import silent
 from ldap_logins import ALICE, EXTRA, add_developer, failures, log_in, map_group, put_directory, trial
 
 
-@pytest.fixture(scope="module")
-def company(binary):
-    """A cluster, and the directory `corp` whose developers push to dev/."""
-    assert binary
+def start_company():
+    """Yields a cluster, and the directory `corp` whose developers push to dev/."""
     try:
         server = slapd.Slapd(policy=True, options="allow bind_anon_dn")  # Empty passwords log in anonymously.
         server.start()
@@ -33,6 +31,17 @@ def company(binary):
     finally:
         cluster.close()
         server.close()
+
+
+@pytest.fixture(scope="module")
+def company(binary):
+    yield from start_company()
+
+
+@pytest.fixture
+def quiet_company(binary):
+    """The wrong passwords and the pushes of other tests reach the log only later."""
+    yield from start_company()
 
 
 def test_a_login_gives_the_rights_of_nested_groups_at_all_nodes(company):
@@ -212,8 +221,8 @@ def test_who_leaves_loses_all_rights_within_the_recheck(company):
 
 
 @pytest.mark.long
-def test_a_recheck_without_changes_writes_nothing(company):
-    cluster, _ = company
+def test_a_recheck_without_changes_writes_nothing(quiet_company):
+    cluster, _ = quiet_company
     assert log_in(cluster, ALICE).status == 200
 
     def index():
