@@ -13,9 +13,10 @@
  *                              "after"}]}.
  *                              With the "revision" of such an answer, makes these changes,
  *                              all or none; 409 if settings have changed since, or with its
- *                              "digest" only if the changes would be others now. With "expect", 409
- * if one of these settings has changed (node/api/config/versions.h) GET    /api/v1/config/abilities
- * node/api/config/abilities.h
+ *                              "digest" only if the changes would be others now.
+ *                              With "expect", 409 if one of these settings has changed
+ *                              (node/api/config/versions.h)
+ *   GET    /api/v1/config/abilities   see node/api/config/abilities.h
  *
  * Leads and auditors get their part of the settings (node/api/config/config_rights.h). */
 extern const struct route routes_config[];

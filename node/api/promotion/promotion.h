@@ -39,10 +39,11 @@ struct stage;
  *   GET  /api/v1/promotions/{id}/receipt        its effects, as a signed statement (DSSE)
  *   POST /api/v1/imports                        {"from", "repository"}: adopt the images that a
  *                                               stage had in another registry
- * (promotion/changes/import.h) GET  /api/v1/environments/{stage}           ?pipeline=: the stage's
- * images, now or at ?revision=N, ?index=N, ?at=2026-11-23T18:00:00Z GET
- * /api/v1/environments/{stage}/history   ?pipeline=&n=&before=: revisions, newest first GET
- * /api/v1/environments/{stage}/lock      ?pipeline=&format=json, env, kustomize or helm&
+ *                                               (promotion/changes/import.h)
+ *   GET  /api/v1/environments/{stage}           ?pipeline=: the stage's images, now or at
+ *                                               ?revision=N, ?index=N, ?at=2026-11-23T18:00:00Z
+ *   GET  /api/v1/environments/{stage}/history   ?pipeline=&n=&before=&at=: revisions, newest first
+ *   GET  /api/v1/environments/{stage}/lock      ?pipeline=&format=json, env, kustomize or helm&
  *                                               tag=&registry=, and revision, index or at
  *   GET  /api/v1/digests/{digest}               its places, reports, holds and promotions
  *   GET  /api/v1/diff                           ?pipeline=&from=&to=: tags of two stages side by
@@ -60,10 +61,11 @@ extern const struct route routes_promotion[];
  *   GET    /api/v1/statuses          ?digest=&repository=: {"digest", "statuses": [...]}
  *   POST   /api/v1/holds             {"pipeline", "stage", "repositories": GLOB, "reason", "until":
  *                                    "2099-12-24T00:00:00Z" or "for": "4h", "from": a time}; 201
- * with the freeze, or 200 with the one that it repeats POST   /api/v1/quarantines       {"digest",
- * "mode": "block-pull" | "block-promotion", "reason", "until" or "for"}; 201 {"id"} GET
- * /api/v1/holds             {"holds": [...]}, of both kinds DELETE /api/v1/holds/{id} ?reason=:
- * lift one of either kind; 204 */
+ *                                    with the freeze, or 200 with the one that it repeats
+ *   POST   /api/v1/quarantines       {"digest", "mode": "block-pull" | "block-promotion", "reason",
+ *                                    "until" or "for"}; 201 {"id"}
+ *   GET    /api/v1/holds             {"holds": [...]}, of both kinds
+ *   DELETE /api/v1/holds/{id}        ?reason=: lift one of either kind; 204 */
 extern const struct route routes_statuses[];
 extern const struct route routes_holds[];
 /* The late answer of a webhook's service:

@@ -9,7 +9,7 @@ export const notice = the('#notice');
 let isActing = false;
 
 /**
- * Puts a text into the line above the view; an empty one hides it. kind: good, bad, or gone while no node answers.
+ * Puts a text into the line above the view; an empty one hides it. kind: good, wait or bad.
  * @param {string} text
  * @param {string} [kind]
  */

@@ -46,6 +46,6 @@ async function downloadReport(pipeline, name, {since, until, format}) {
                 ? ` It lacks ${cut} that were removed from the history, and ${hidden} that you may not see.`
                 : '') + (unguarded > 0 ? ' Images may have entered the stage without a promotion.' : '') +
             (lost > 0 ? ` It lacks the reporter and link of ${count(lost, 'check')}.` : ''),
-    isComplete ? 'good' : 'gone');
+    isComplete ? 'good' : 'wait');
     return true;
 }
