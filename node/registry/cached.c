@@ -304,7 +304,7 @@ static void manifest_cb(struct remote_manifest *load, struct bytes content)
         fail_remote(exchange, load->error, &load->why, load->retry_s);
     } else {
         if (note_use(pull) && exchange_method(exchange) == HTTP_GET_) {
-            pull_count(exchange, load->media_type);
+            pull_count(exchange, &pull->digest, load->media_type);
         }
         warn(exchange, pull->is_tag ? pull->tag.warning : "");
         if (manifest_answer_open(exchange, &pull->digest, !pull->is_tag)) {

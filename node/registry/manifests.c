@@ -76,7 +76,7 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
         set_lifetime(pull);
         note_use(pull);
         if (pull->is_use && !pull->is_attachment) {
-            pull_count(exchange, pull->media_type);
+            pull_count(exchange, &pull->digest, pull->media_type);
         }
         exchange_answer(exchange, 200, pull->media_type, content);
     } else {
