@@ -75,14 +75,28 @@ static bool begins_with(const uint8_t *text, struct bytes part)
     return i == part.size;
 }
 
-bool text_contains(struct bytes text, struct bytes part)
+/* Removes the start of the text, up to the end of the first such piece. False: it has none. */
+static bool skip_past(struct bytes *text, struct bytes piece)
 {
-    size_t i;
-
-    for (i = 0; i + part.size <= text.size; i++) {
-        if (begins_with(text.data + i, part)) {
+    for (size_t i = 0; i + piece.size <= text->size; i++) {
+        if (begins_with(text->data + i, piece)) {
+            *text = bytes_slice(*text, i + piece.size, text->size);
             return true;
         }
     }
     return false;
+}
+
+bool text_contains(struct bytes text, struct bytes part)
+{
+    while (part.size > 0) {
+        ptrdiff_t star = bytes_find(part, '*');
+        size_t size = star < 0 ? part.size : (size_t)star;
+
+        if (size > 0 && !skip_past(&text, bytes_slice(part, 0, size))) {
+            return false;
+        }
+        part = bytes_slice(part, size + (star >= 0), part.size);
+    }
+    return true;
 }

@@ -33,7 +33,8 @@ enum error repository_unknown(struct api_call *call, struct bytes named);
 json_t *place_json(const struct newest_place *place);
 bool place_read(struct bytes text, struct newest_place *out);
 
-/* Does the text contain the part, ignoring case? True for an empty part. */
+/* Does the text contain the part, ignoring case? True for an empty part. A '*' in the part stands
+ * for any characters. */
 bool text_contains(struct bytes text, struct bytes part);
 
 #endif

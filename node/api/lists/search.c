@@ -1,12 +1,15 @@
 #include "node/api/lists/lists.h"
 
 #include "base/bytes.h"
+#include "base/bytes_trim.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/letters.h"
 #include "node/access/decision.h"
 #include "node/api/lists/findings.h"
 #include "node/api/lists/page.h"
+#include "node/api/lists/search_words.h"
 #include "node/api/operation.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/image_tags.h"
@@ -36,6 +39,7 @@ constexpr unsigned TEXT_MAX = 300;
 constexpr unsigned EXAMINED_MAX =
     200;                           /* Images and their repositories, for one digest or commit. */
 constexpr unsigned PARTS_MAX = 50; /* Platforms of one image, to find its commit. */
+constexpr unsigned TAGS_READ_MAX = 500000; /* To find the text inside a tag. */
 
 struct found {
     json_t *list;
@@ -47,11 +51,13 @@ struct search {
     struct catalog_txn *txn;
     struct access_view access;
     struct page page;
-    struct bytes text;       /* The query, without a registry's host. */
-    struct bytes tag;        /* Prefix of a tag. */
-    struct bytes name;       /* The NAME of NAME:TAG; empty: tags are searched everywhere. */
-    struct bytes repository; /* What that name stands for, if it is a whole one. */
-    struct bytes digest;     /* The text that may be a digest or a commit. */
+    char lower[TEXT_MAX + 1];  /* The query without a registry's host, in lower case. */
+    struct search_words words; /* Its words; of NAME:TAG, only the tag. */
+    struct bytes tag;          /* Prefix of a tag, as it was typed. */
+    struct bytes name;         /* The NAME of NAME:TAG; empty: tags are searched everywhere. */
+    struct bytes repository;   /* What that name stands for, if it is a whole one. */
+    struct bytes digest;       /* The text that may be a digest or a commit. */
+    unsigned tags_read;
     unsigned examined, indexes_left; /* indexes_left is for image_tags_json(). */
     struct found repositories, tags, images;
 };
@@ -79,6 +85,19 @@ static bool has_entry(const struct found *found, const json_t *wanted)
 
 /* --- names and tags --------------------------------------------------------------------------- */
 
+static void add_tag(struct search *search, struct bytes repository, struct bytes tag,
+                    const struct tag_record *record)
+{
+    if (!attachment_tag_is(tag) && has_room(search, &search->tags)) {
+        json_array_append_new(search->tags.list,
+                              json_pack("{s:o, s:o, s:o, s:o}", "repository",
+                                        json_of_text(repository), "tag", json_of_text(tag),
+                                        "digest", json_of_digest(&record->digest), "since",
+                                        stamp_json(search->txn, record->time_ms)));
+    }
+}
+
+/* The tags that begin with the text. They are found without reading the others. */
 static void search_tags(struct search *search, struct bytes repository)
 {
     bool may_pull = false; /* Checked once, and only if a tag matches. */
@@ -90,17 +109,31 @@ static void search_tags(struct search *search, struct bytes repository)
     }
     TAG_RECORD_FOR_EACH_UNDER (tag, record, search->txn, repository, search->tag) {
         may_pull = may_pull || access_view_may(&search->access, ACTION_PULL, repository);
-        if (may_pull && attachment_tag_is(tag)) {
-            continue;
-        }
-        if (!may_pull || !has_room(search, &search->tags)) {
+        if (!may_pull || search->tags.is_cut) {
             return;
         }
-        json_array_append_new(search->tags.list,
-                              json_pack("{s:o, s:o, s:o, s:o}", "repository",
-                                        json_of_text(repository), "tag", json_of_text(tag),
-                                        "digest", json_of_digest(&record.digest), "since",
-                                        stamp_json(search->txn, record.time_ms)));
+        add_tag(search, repository, tag, &record);
+    }
+}
+
+/* The other tags that have the words. */
+static void search_inside_tags(struct search *search, struct bytes repository,
+                               const struct search_words *words)
+{
+    struct tag_record record;
+    struct bytes tag;
+
+    if (words->n == 0 || !access_view_may(&search->access, ACTION_PULL, repository)) {
+        return;
+    }
+    TAG_RECORD_FOR_EACH (tag, record, search->txn, repository) {
+        search->tags.is_cut |= ++search->tags_read > TAGS_READ_MAX;
+        if (search->tags.is_cut) {
+            return;
+        }
+        if (search_words_match_tag(words, tag) && !bytes_starts_with(tag, search->tag)) {
+            add_tag(search, repository, tag, &record);
+        }
     }
 }
 
@@ -126,7 +159,12 @@ static bool is_short_for(const struct search *search, struct bytes repository)
            !bytes_equal(repository, search->repository);
 }
 
-/* Repositories by their names and old names, and tags. */
+static bool matches_name(const struct search *search, struct bytes name)
+{
+    return search->name.size == 0 && search_words_beyond(&search->words, name).n == 0;
+}
+
+/* Repositories by their names and old names, and tags by their beginnings. */
 static void search_names(struct search *search)
 {
     struct alias alias;
@@ -136,7 +174,7 @@ static void search_names(struct search *search)
         search_tags(search, search->repository);
     }
     REPOSITORY_FOR_EACH (name, search->txn, BYTES_NONE) {
-        if (text_contains(name, search->text)) {
+        if (matches_name(search, name)) {
             add_repository(search, name);
         }
         if (!search->tags.is_cut && (search->name.size == 0 || is_short_for(search, name))) {
@@ -146,11 +184,30 @@ static void search_names(struct search *search)
         }
     }
     ALIAS_FOR_EACH (alias, search->txn) {
-        if (text_contains(alias.name, search->text)) {
+        if (matches_name(search, alias.name)) {
             add_repository(search, alias.repository); /* Under its current name. */
         }
         if (search->repositories.is_cut) {
             break;
+        }
+    }
+}
+
+/* In "checkout 2.4", a tag needs only the words that the name of its repository lacks. */
+static void search_parts_of_tags(struct search *search)
+{
+    struct bytes name;
+
+    REPOSITORY_FOR_EACH (name, search->txn, BYTES_NONE) {
+        const struct search_words rest = search_words_beyond(&search->words, name);
+
+        if (search->tags.is_cut) {
+            return;
+        }
+        if (search->name.size == 0) {
+            search_inside_tags(search, name, rest.n > 0 ? &rest : &search->words);
+        } else if (bytes_equal(name, search->repository) || is_short_for(search, name)) {
+            search_inside_tags(search, name, &search->words);
         }
     }
 }
@@ -188,7 +245,9 @@ static void add_image(struct search *search, struct bytes repository, const stru
     struct digest root;
     json_t *image, *tags;
 
-    if (!access_view_may(&search->access, ACTION_PULL, repository) ||
+    /* The last word is the digest or the commit, and any others must be parts of the name. */
+    if (search_words_beyond(&search->words, repository).n > 1 ||
+        !access_view_may(&search->access, ACTION_PULL, repository) ||
         catalog_manifest(search->txn, repository, digest, &manifest) != OK) {
         return;
     }
@@ -259,10 +318,15 @@ static bool is_meant_as_id(const struct search *search, const json_t *findings)
                0;
 }
 
-/* No match for "CVE-2026-*" must not pass for "not affected". */
-static bool is_pattern_of_ids(struct bytes text)
+/* No match for "CVE-2026-*" must not pass for "not affected". But "web-*" is a pattern of names if
+ * it matches any. */
+static bool is_pattern_of_ids(const struct search *search)
 {
-    return bytes_find(text, '*') >= 0 && bytes_find(text, '-') > 0;
+    struct bytes text = bytes_of_string(search->lower);
+
+    return bytes_find(text, '*') >= 0 && bytes_find(text, '-') > 0 &&
+           (bytes_starts_with(text, BYTES_LITERAL("cve-")) ||
+            json_array_size(search->repositories.list) + json_array_size(search->tags.list) == 0);
 }
 
 /* --- the request ------------------------------------------------------------------------------ */
@@ -309,15 +373,24 @@ static struct bytes without_host(const struct search *search, struct bytes text)
  * digest counts, as in a pull. */
 static void split_name(struct search *search)
 {
-    struct bytes text = without_host(search, search->page.q);
-    ptrdiff_t colon = bytes_find(text, ':'), at = bytes_find(text, '@');
+    struct bytes typed = without_host(search, bytes_trim(search->page.q)), text;
+    ptrdiff_t colon = bytes_find(typed, ':'), at = bytes_find(typed, '@');
 
-    search->text = search->tag = text;
-    search->digest = bytes_slice(text, (size_t)(at + 1), text.size);
+    memcpy(search->lower, typed.data, typed.size);
+    letters_lower(search->lower);
+    text = bytes_of(search->lower, typed.size);
+    search->tag = typed;
+    search->words = search_words_of(text);
+    if (at >= 0) {
+        search->digest = bytes_slice(text, (size_t)at + 1, text.size);
+    } else if (search->words.n > 0) {
+        search->digest = search->words.all[search->words.n - 1];
+    }
     if (colon > 0 && at < 0) {
         search->name = bytes_slice(text, 0, (size_t)colon);
         search->repository = exchange_repository(search->exchange, search->name);
-        search->tag = bytes_slice(text, (size_t)colon + 1, text.size);
+        search->tag = bytes_slice(typed, (size_t)colon + 1, typed.size);
+        search->words = search_words_of(bytes_slice(text, (size_t)colon + 1, text.size));
     }
 }
 
@@ -330,6 +403,7 @@ static json_t *search_all(struct search *search, struct findings_search *finding
 
     findings->list = NULL;
     search_names(search);
+    search_parts_of_tags(search);
     if (digits_read(search->digest, &digits)) {
         search_images(search, digits);
     }
@@ -348,25 +422,31 @@ enum error search_get(struct api_call *call)
         .exchange = call->exchange, .txn = call->txn, .indexes_left = INDEXES_EXAMINED_MAX};
     struct findings_search *findings = call->state;
     enum error error = page_read(call, N_DEFAULT, N_MAX, &search.page);
+    json_t *answer;
 
     if (error != OK) {
         return error;
     }
-    if (search.page.q.size < TEXT_MIN || search.page.q.size > TEXT_MAX) {
+    if (bytes_trim(search.page.q).size < TEXT_MIN || search.page.q.size > TEXT_MAX) {
         return fail(call->why, ERROR_INVALID, "q must be a search string of %u to %u characters",
                     TEXT_MIN, TEXT_MAX);
     }
     findings->query.n = search.page.n;
     error = scan_query_read(search.page.q, BYTES_NONE, &findings->query.scan, call->why);
     /* Other texts that are no ID, such as "go-based tools", are only names. */
-    if (error == OK ? !findings_step(call) : is_pattern_of_ids(search.page.q)) {
-        return error;
+    if (error == OK && !findings_step(call)) {
+        return OK;
     }
     search.repositories.list = json_array();
     search.tags.list = json_array();
     search.images.list = json_array();
     exchange_view_access(call->exchange, call->txn, &search.access);
     split_name(&search);
-    call->answer = search_all(&search, findings);
+    answer = search_all(&search, findings);
+    if (error != OK && is_pattern_of_ids(&search)) {
+        json_decref(answer);
+        return error;
+    }
+    call->answer = answer;
     return OK;
 }
