@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/text/version.h"
 #include "node/access/decision.h"
+#include "node/api/lists/chart_version.h"
 #include "node/api/lists/versions.h"
 #include "node/api/operation.h"
 #include "node/http/anonymous.h"
@@ -43,8 +44,6 @@
  * annotations that `helm push` adds to the manifest. It has only what the catalog knows: of a
  * remote the cached charts. Helm sorts the versions itself. */
 
-constexpr unsigned VERSIONS_MAX =
-    1000; /* Only this many of a chart's newest versions are listed. */
 constexpr unsigned CHARTS_MAX = 20000;
 constexpr size_t INDEX_MAX = 8 * 1024 * 1024;
 #define ANNOTATION "org.opencontainers.image."
@@ -87,17 +86,6 @@ static struct bytes last_part(struct bytes repository)
     return bytes_slice(repository, start, repository.size);
 }
 
-/* Versions with a '+' have a '_' in the tag. */
-static json_t *version_json(struct bytes tag)
-{
-    char text[TAG_MAX_SIZE + 1] = "";
-
-    for (size_t i = 0; i < tag.size; i++) {
-        text[i] = tag.data[i] == '_' ? '+' : (char)tag.data[i];
-    }
-    return json_stringn(text, tag.size);
-}
-
 static void copy_text(json_t *chart, const char *key, const json_t *notes, const char *annotation)
 {
     json_t *text = json_object_get(notes, annotation);
@@ -126,24 +114,6 @@ static json_t *member_of(json_t *object, struct bytes key, json_t *(*make)(void)
     return json_object_getn(object, (const char *)key.data, key.size);
 }
 
-/* A tag such as 1.2, 4711 or 2026.1.15 may also be a moving tag, a build number or a date on a
- * chart with another version, which Helm would then take for the newest. A full version needs only
- * the chart's numbers, because a promotion may release 1.2.3-rc.1 as 1.2.3. */
-static bool is_own_version(struct bytes tag, const struct version *version, const json_t *notes)
-{
-    const json_t *own = json_object_get(notes, ANNOTATION "version");
-    json_t *tagged = version_json(tag);
-    bool is_same = own == NULL || json_equal(own, tagged);
-    struct bytes text = json_member_bytes(notes, ANNOTATION "version");
-    ptrdiff_t build = bytes_find(text, '+');
-    struct version of_chart;
-
-    json_decref(tagged);
-    text = build < 0 ? text : bytes_slice(text, 0, (size_t)build);
-    return is_same || (version->n == 3 && version_parse_chart(text, &of_chart) &&
-                       version_compare_numbers(version, &of_chart) == 0);
-}
-
 /* Helm allows no '/' in a chart's name. Such a title could pass for the path of another chart. */
 static struct bytes name_of(const struct listing *listing, const json_t *notes)
 {
@@ -161,8 +131,9 @@ static void add_chart(struct listing *listing, struct bytes tag, uint64_t since_
                       const json_t *notes)
 {
     struct bytes name = name_of(listing, notes);
-    json_t *chart = json_pack("{s:s, s:o, s:o}", "apiVersion", "v2", "version", version_json(tag),
-                              "created", stamp_json(listing->txn, since_ms));
+    json_t *chart = json_pack("{s:s, s:o, s:o}", "apiVersion", "v2", "version",
+                              chart_version_of_tag(tag), "created",
+                              stamp_json(listing->txn, since_ms));
     json_t *paths = listing->of_remotes;
 
     json_object_set_new(chart, "name", json_of_text(name));
@@ -218,7 +189,7 @@ static bool add_tag(struct listing *listing, struct bytes name, bool is_offered)
     if (is_local_member(listing)) {
         (void)member_of(listing->reserved, name_of(listing, notes), json_true);
     }
-    if (is_offered && is_own_version(name, &version, notes) &&
+    if (is_offered && chart_version_is_own(name, &version, notes) &&
         !(listing->has_unlisted && tag_is_unlisted(listing->txn, listing->repository, name)) &&
         pullable_find(exchange_worker(listing->exchange), listing->txn, listing->repository,
                       PULLABLE_MANIFEST, &tag.digest, &chart, NULL) == OK &&
@@ -298,7 +269,7 @@ static void add_repository(struct listing *listing, struct bytes named, struct b
             }
             return;
         }
-        if (listing->n - n_before == VERSIONS_MAX || listing->n == CHARTS_MAX) {
+        if (listing->n - n_before == CHART_VERSIONS_MAX || listing->n == CHARTS_MAX) {
             return;
         }
     }

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/platform.h"
+#include "node/api/lists/chart_version.h"
 #include "node/http/handler/image_tags.h"
 #include "promotion/record/image_walk.h"
 #include "store/catalog/content/artifact_kind.h"
@@ -173,8 +174,10 @@ static void describe(struct catalog_txn *txn, struct bytes repository, const str
                   annotations, "platforms", choosing->platforms, "platform",
                   choosing->platform[0] != '\0' ? json_string(choosing->platform) : json_null(),
                   "bytes", (json_int_t)bytes, "layers", layers, "config", "commit", commit);
-    json_object_set_new(out->document, "type",
-                        json_of_text(artifact_kind(txn, repository, digest)));
+    json_object_update_new(out->document,
+                           json_pack("{s:o, s:o*}", "type",
+                                     json_of_text(artifact_kind(txn, repository, digest)),
+                                     "chart_version", chart_version_json(txn, repository, digest)));
 }
 
 enum error image_view_make(struct catalog_txn *txn, struct bytes repository,

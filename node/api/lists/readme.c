@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/api/lists/chart_files.h"
+#include "node/api/lists/featured.h"
 #include "node/api/lists/markdown.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/readme_cache.h"
@@ -26,9 +27,10 @@
 
 #include <stdlib.h>
 
-/* GET /repositories/{name}/readme: the text attached to the newest image that has one, so that a
- * push without it does not hide it; otherwise the newest image's description. If the newest image
- * is a Helm chart without such an attachment, the README that is packed in it comes first. */
+/* GET /repositories/{name}/readme: the text that is attached to the featured image (featured.h), or
+ * else packed in it if it is a Helm chart. Otherwise the text attached to the newest image that has
+ * one, so that a push without it does not hide it, or else the featured image's description. With
+ * ?digest=, only that image is asked. */
 
 constexpr unsigned IMAGES_MAX = 100;    /* The newest tags, whose images are asked. */
 constexpr unsigned EXAMINED_MAX = 5000; /* Tags and referrers. */
@@ -47,7 +49,7 @@ struct request {
     enum format format;               /* The file's format; FORMAT_NONE: there is no file. */
     struct buffer text;               /* The description. */
     struct reason attachment_problem; /* Why a README was passed over; empty if none was. */
-    /* The archive of the newest chart is tried before the file and the text above. */
+    /* The archive of the first chart is tried before the file and the text above. */
     json_t *chart_source; /* NULL: there is no archive to try. */
     struct pullable chart;
     struct reason chart_problem; /* Why its README could not be read; empty if there is none. */
@@ -76,7 +78,7 @@ struct search {
     struct request *request;
     struct catalog_txn *txn;
     struct bytes repository;
-    unsigned n_examined;
+    unsigned n_examined, n_images;
 };
 
 static bool may_pull(const struct search *search, enum pullable_kind kind,
@@ -116,8 +118,9 @@ static bool find_file(const struct search *search, const struct digest *attachme
 static json_t *source_json(struct bytes tag, const struct digest *image,
                            const struct digest *attachment)
 {
-    return json_pack("{s:o, s:o, s:o}", "tag", json_of_text(tag), "digest", json_of_digest(image),
-                     "attachment", attachment != NULL ? json_of_digest(attachment) : json_null());
+    return json_pack("{s:o, s:o, s:o}", "tag", json_of_text_or_null(tag), "digest",
+                     json_of_digest(image), "attachment",
+                     attachment != NULL ? json_of_digest(attachment) : json_null());
 }
 
 static void set_source(struct request *request, struct bytes tag, const struct digest *image,
@@ -166,10 +169,10 @@ static void find_attached(struct search *search, struct bytes tag, const struct 
         }
     }
     if (is_better(too_large, best) && request->attachment_problem.text[0] == '\0') {
-        reason_set(&request->attachment_problem,
-                   "the README that is attached to " BYTES_FMT
-                   " is larger than the limit of %zu MiB",
-                   BYTES_ARG(tag), README_FILE_MAX >> 20);
+        reason_set(
+            &request->attachment_problem,
+            "the README that is attached to " BYTES_FMT " is larger than the limit of %zu MiB",
+            BYTES_ARG(tag.size > 0 ? tag : BYTES_LITERAL("this image")), README_FILE_MAX >> 20);
     }
 }
 
@@ -196,33 +199,73 @@ static void find_chart(struct search *search, struct bytes tag, const struct pul
     }
 }
 
-static void find(struct search *search)
+/* tag: empty if the image was requested by its digest. */
+static void ask_image(struct search *search, struct bytes tag, const struct digest *digest)
+{
+    struct pullable image;
+
+    if (!may_pull(search, PULLABLE_MANIFEST, digest, &image)) {
+        return;
+    }
+    if (search->n_images++ == 0) {
+        find_description(search, tag, digest);
+    }
+    find_attached(search, tag, digest);
+    if (search->n_images == 1 && search->request->format == FORMAT_NONE) {
+        find_chart(search, tag, &image);
+    }
+}
+
+static void ask_tag(struct search *search, struct bytes name)
+{
+    struct tag_record tag;
+
+    if (name.size > 0 && !attachment_tag_is(name) &&
+        catalog_tag(search->txn, search->repository, name, &tag) == OK) {
+        ask_image(search, name, &tag.digest);
+    }
+}
+
+static void ask_repository(struct search *search)
 {
     static const struct newest_place start = {0, {NULL, 0}};
+    struct bytes featured =
+        featured_tag(exchange_worker(search->request->exchange), search->txn, search->repository);
     struct newest_place place;
-    unsigned n_images = 0;
 
+    ask_tag(search, featured);
     NEWEST_TAG_FOR_EACH (place, search->txn, search->repository, &start) {
-        struct tag_record tag;
-        struct pullable image;
-
-        if (++search->n_examined > EXAMINED_MAX || n_images == IMAGES_MAX ||
+        if (++search->n_examined > EXAMINED_MAX || search->n_images == IMAGES_MAX ||
             search->request->format != FORMAT_NONE) {
             return;
         }
-        if (attachment_tag_is(place.name) ||
-            catalog_tag(search->txn, search->repository, place.name, &tag) != OK ||
-            !may_pull(search, PULLABLE_MANIFEST, &tag.digest, &image)) {
-            continue;
-        }
-        if (n_images++ == 0) {
-            find_description(search, place.name, &tag.digest);
-        }
-        find_attached(search, place.name, &tag.digest);
-        if (n_images == 1 && search->request->format == FORMAT_NONE) {
-            find_chart(search, place.name, &image);
+        if (!bytes_equal(place.name, featured)) {
+            ask_tag(search, place.name);
         }
     }
+}
+
+static enum error find(struct search *search, struct reason *why)
+{
+    struct manifest_record manifest;
+    struct digest digest;
+    struct bytes wanted;
+
+    if (catalog_repository_exists(search->txn, search->repository) != OK) {
+        return ERROR_REPOSITORY_UNKNOWN;
+    }
+    if (!exchange_query(search->request->exchange, "digest", 0, &wanted)) {
+        ask_repository(search);
+        return OK;
+    }
+    if (digest_parse(wanted, &digest) != OK) {
+        return fail(why, ERROR_INVALID, "digest must be the whole digest of an image");
+    }
+    if (catalog_manifest(search->txn, search->repository, &digest, &manifest) != OK) {
+        return ERROR_MANIFEST_UNKNOWN;
+    }
+    ask_image(search, BYTES_NONE, &digest);
+    return OK;
 }
 
 /* --- reading it ------------------------------------------------------------------------------- */
@@ -344,7 +387,8 @@ static void answer(struct exchange *exchange)
     struct request *request = memory_zero(sizeof *request);
     struct worker *worker = exchange_worker(exchange);
     struct catalog_txn txn;
-    struct search search = {request, &txn, exchange_parameter(exchange, "name"), 0};
+    struct search search = {request, &txn, exchange_parameter(exchange, "name")};
+    struct reason why = {};
     enum error error;
 
     request->exchange = exchange;
@@ -357,11 +401,10 @@ static void answer(struct exchange *exchange)
     buffer_init(&request->text, DESCRIPTION_MAX);
     exchange_set_data(exchange, request, request_free);
     catalog_read(worker->catalog, &txn);
-    error = catalog_repository_exists(&txn, search.repository);
-    find(&search);
+    error = find(&search, &why);
     catalog_read_end(&txn);
     if (error != OK) {
-        exchange_fail(exchange, ERROR_REPOSITORY_UNKNOWN, NULL);
+        exchange_fail(exchange, error, why.text[0] != '\0' ? &why : NULL);
         return;
     }
     if (request->source == NULL) {

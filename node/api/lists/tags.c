@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/api/lists/config_platforms.h"
+#include "node/api/lists/featured.h"
 #include "node/api/lists/image_places.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/scan_reader.h"
@@ -13,6 +14,7 @@
 #include "node/api/operation.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
+#include "node/http/exchange.h"
 #include "node/http/remote_name.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
@@ -242,6 +244,14 @@ static json_t *list_one(struct listing *listing, struct bytes tag)
     return json_null();
 }
 
+static json_t *list_featured(struct listing *listing)
+{
+    struct bytes tag =
+        featured_tag(exchange_worker(listing->exchange), listing->txn, listing->repository);
+
+    return tag.size > 0 ? list_one(listing, tag) : json_null();
+}
+
 static json_t *list_by_time(struct listing *listing)
 {
     struct newest_place place;
@@ -354,10 +364,11 @@ enum error tags_get(struct api_call *call)
         listing.met = json_object();
     }
     listing.list = json_array();
-    last = only.size > 0              ? list_one(&listing, only)
-           : listing.order == BY_TIME ? list_by_time(&listing)
-           : listing.order == BY_NAME ? list_by_name(&listing)
-                                      : list_by_version(&listing);
+    last = only.size > 0                                  ? list_one(&listing, only)
+           : query_is(call->exchange, "featured", "true") ? list_featured(&listing)
+           : listing.order == BY_TIME                     ? list_by_time(&listing)
+           : listing.order == BY_NAME                     ? list_by_name(&listing)
+                                                          : list_by_version(&listing);
     pipeline_release(pipeline);
     image_places_close(listing.places);
     json_decref(listing.met);
