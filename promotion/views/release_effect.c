@@ -2,8 +2,11 @@
 
 #include "base/json.h"
 #include "promotion/pipelines/policy_load.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/record/item_tags.h"
 #include "promotion/record/notes.h"
 #include "promotion/releases/change.h"
+#include "promotion/releases/ledger.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/releases.h"
 
@@ -287,6 +290,84 @@ static json_t *summary_json(const struct effect *effect, const json_t *leader)
     return summary;
 }
 
+/* --- the channels after a rollback ------------------------------------------------------------ */
+
+/* What a channel serves. A channel may point to a withdrawn release, which no list has. */
+static json_t *served_json(const struct effect *effect, const struct release_list *list,
+                           const struct digest *digest)
+{
+    const struct release *release;
+    json_t *served;
+
+    if (digest == NULL) {
+        return json_null();
+    }
+    release = release_list_find(list, digest);
+    served = release_json(effect, release != NULL ? release : &(struct release){.digest = *digest});
+    json_object_set_new(served, "is_withdrawn", json_boolean(release == NULL));
+    return served;
+}
+
+/* The image that the plan leaves the tag on. now: its present one. NULL: there is none. */
+static const struct digest *planned_image(const struct effect *effect, const char *tag,
+                                          const struct digest *now)
+{
+    const struct promotion *rollback = effect->promotion;
+
+    for (size_t i = 0; i < promotion_size(rollback); i++) {
+        const struct promotion_item *item = &rollback->items[i];
+
+        if (bytes_equal(item->target, effect->repository) &&
+            item_tag(item, bytes_of_string(tag)) != NULL) {
+            return i < rollback->n_items ? &item->root : NULL;
+        }
+    }
+    return now;
+}
+
+static void add_channel(const struct effect *effect, const char *name, const struct digest *before,
+                        const struct digest *after, json_t *channels)
+{
+    json_array_append_new(channels, json_pack("{s:s, s:o, s:o}", "name", name, "before",
+                                              served_json(effect, &effect->before, before), "after",
+                                              served_json(effect, &effect->after, after)));
+}
+
+static const struct digest *leading_image(const struct release_list *list)
+{
+    const struct release *leader = release_list_leader(list);
+
+    return leader != NULL ? &leader->digest : NULL;
+}
+
+static json_t *channels_json(const struct effect *effect, const struct stage *stage)
+{
+    const struct release_list *before = &effect->before, *after = &effect->after;
+    json_t *channels = json_array();
+
+    if (stage == NULL || stage->channel == NULL) {
+        add_channel(effect, CHANNEL_UNTAGGED, leading_image(before), leading_image(after),
+                    channels);
+    }
+    for (size_t i = 0; i < before->n_channels; i++) {
+        const struct release_channel *channel = &before->channels[i];
+
+        add_channel(effect, channel->tag, &channel->digest,
+                    planned_image(effect, channel->tag, &channel->digest), channels);
+    }
+    /* A rollback to a revision may restore a tag that was deleted. */
+    for (size_t i = 0; i < after->n_channels; i++) {
+        const struct release_channel *channel = &after->channels[i];
+
+        if (release_list_channel(before, bytes_of_string(channel->tag)) == NULL) {
+            add_channel(effect, channel->tag, NULL, &channel->digest, channels);
+        }
+    }
+    return channels;
+}
+
+/* --- the document ----------------------------------------------------------------------------- */
+
 static bool has_tags_or_is_rollback(const struct promotion *promotion, struct bytes repository)
 {
     for (size_t i = 0; i < promotion->n_items; i++) {
@@ -302,13 +383,16 @@ json_t *release_effect_json(struct catalog_txn *txn, const struct promotion *pro
 {
     struct effect effect = {txn, promotion, repository};
     const struct release *leader;
-    json_t *named, *summary;
+    json_t *named, *summary, *channels = NULL;
 
     if (!has_tags_or_is_rollback(promotion, repository)) {
         return NULL;
     }
     if (promotion->state == PROMOTION_OPEN) {
-        predict(&effect, repository_stage(txn, repository, pipeline));
+        const struct stage *stage = repository_stage(txn, repository, pipeline);
+
+        predict(&effect, stage);
+        channels = promotion_is(promotion, KIND_ROLLBACK) ? channels_json(&effect, stage) : NULL;
     } else if (promotion->state != PROMOTION_COMMITTED || !recall(&effect, pipeline)) {
         return NULL;
     }
@@ -318,10 +402,10 @@ json_t *release_effect_json(struct catalog_txn *txn, const struct promotion *pro
     summary = summary_json(&effect, named);
     json_array_extend(effect.fates[FATE_BESIDE], effect.fates[FATE_SUCCEEDED]);
     json_decref(effect.fates[FATE_SUCCEEDED]);
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o?}", "repository", json_of_text(repository),
-                     "summary", summary, "entering", effect.fates[FATE_ENTERS], "replaced",
-                     effect.fates[FATE_REPLACED], "beside", effect.fates[FATE_BESIDE], "leader",
-                     named);
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o?, s:o*}", "repository",
+                     json_of_text(repository), "summary", summary, "entering",
+                     effect.fates[FATE_ENTERS], "replaced", effect.fates[FATE_REPLACED], "beside",
+                     effect.fates[FATE_BESIDE], "leader", named, "channels", channels);
 }
 
 static bool keeps_its_tags(const struct promotion_item *item)
