@@ -9,6 +9,7 @@ import {act, notice, say} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {empty, facts, h, heading, mark, nextPage, path, table} from './elements.js';
 import {ago, code, count, moment, short} from './formats.js';
+import {loadFilledPage} from './paging.js';
 import {findRepository, repositoryPath} from './references.js';
 
 const RESTORE_BATCH = 100; /* The most that POST /undelete/batch takes. */
@@ -18,11 +19,16 @@ const DELETED_PERIODS = [['1h', 'Last hour'], ['24h', 'Last day'], ['7d', 'Last 
 export const deleted = {
     menu: 'images',
     follows: ['tags', 'access'],
-    async load({rest: name, query: {since, last, before}}) {
+    async load(place) {
+        const {rest: name, query: {since}} = place;
+
         if (!name) {
-            return get('activity', {action: 'repository.removed', n: 50, before});
+            return loadFilledPage(place, (last) => get('deleted-repositories', {n: 50, last}),
+                (page) => page.repositories.length === 0);
         }
-        const [list, {allowed}] = await Promise.all([get('deleted', {repository: name, since, last, n: 50}),
+        const [list, {allowed}] = await Promise.all([
+            loadFilledPage(place, (last) => get('deleted', {repository: name, since, last, n: 50}),
+                (page) => page.deleted.length === 0),
             get('access/explain', {action: 'push', repository: name})]);
 
         return {...list, mayRestore: allowed, isThere: await findRepository(name) !== null};
@@ -35,19 +41,16 @@ function anHourBefore(time) {
     return new Date(Date.parse(time) - 3600000).toISOString();
 }
 
-function deletedRepositories({entries, last}, place) {
-    const newest = entries.filter((one, i) => entries.findIndex(({object}) => object === one.object) === i);
-
+function deletedRepositories({repositories, last}, place) {
     return [
         path(link('#/images', 'Images')),
         heading('Deleted repositories'),
-        newest.length > 0
-            ? table(['repository', 'deleted'], newest.map(({object, time, actor}) =>
-                [link(address('deleted', object, {since: anHourBefore(time)}), object),
-                    [ago(time), ' ago by ', actor]]))
-            : empty(last > 0 ? 'No repository was deleted recently' : 'No repository was deleted',
+        repositories.length > 0
+            ? table(['repository', 'deleted'], repositories.map(({name, time, by}) =>
+                [link(address('deleted', name, {since: anHourBefore(time)}), name), [ago(time), ' ago by ', by]]))
+            : empty(last ? 'No repository was deleted recently' : 'No repository is deleted',
                 'To restore individual tags, open a repository and choose “Deleted tags”.'),
-        last > 0 && h('p', {class: 'after'}, link(address('deleted', '', {...place.query, before: last}), 'Earlier'))];
+        nextPage(place, last)];
 }
 
 function deletedTags({deleted: items, last, mayRestore, isThere}, place) {

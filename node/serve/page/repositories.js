@@ -6,6 +6,7 @@ import {copyable, filterField} from './controls.js';
 import {empty, h, heading, nextPage, path, showControls, sortedHead, table, tabs} from './elements.js';
 import {ago, bytes, count, moment} from './formats.js';
 import {icon} from './icons.js';
+import {loadFilledPage} from './paging.js';
 import {DESCRIPTION_LABEL} from './repository.js';
 import {versionLines} from './versions.js';
 import {me} from './visit.js';
@@ -28,14 +29,15 @@ function defaultOrder({query}) {
 export const images = {
     follows: ['tags', 'pipelines', 'holds', 'access'],
     async load(place) {
-        const {q, kind, order = defaultOrder(place), reverse, last} = place.query;
+        const {q, kind, order = defaultOrder(place), reverse} = place.query;
         const [pipeline, stageName] = place.query.stage?.split('/') ?? [];
         const folder = folderOf(place);
         const within = isFlat(place) ? {repositories: folder && `${folder}/**`} : {folder: folder || '/'};
         const getList = (list) => (me.isVisitor ? {read_only: [], pipelines: []} : get(list));
+        const loadPage = (last) => get('repositories', {...within, q, kind, pipeline, stage: stageName, order, reverse,
+            n: 50, last, without: q || folder ? null : DRILL_REPOSITORY});
         const [found, {read_only: readOnly}, {pipelines}] = await Promise.all([
-            get('repositories', {...within, q, kind, pipeline, stage: stageName, order, reverse, n: 50, last,
-                without: q || folder ? null : DRILL_REPOSITORY}),
+            loadFilledPage(place, loadPage, (page) => page.repositories.length === 0 && !page.folders?.length),
             getList('read-only'), getList('pipelines')]);
 
         return {...found, readOnly,

@@ -1,39 +1,43 @@
 /* The table of a repository: a row for each image, with its tags and the stages that have it. */
 
-import {deleteSelectedButton, selectAllBox, tagActions, tagSelector} from './actions.js';
+import {tagActions} from './actions.js';
 import {address, link} from './addresses.js';
 import {folded} from './controls.js';
 import {h, mark, table} from './elements.js';
 import {ago, breakable, bytes, code, count, moment, short} from './formats.js';
 import {CHART_TYPE, imageAddress} from './references.js';
+import {tagSelector, withSelection} from './tag_selection.js';
 import {scanSummary} from './vulnerabilities.js';
 
 const TAGS_UNFOLDED = 5; /* Of one image. */
 const COPIES_SHOWN = 3;
 
 /**
- * A column that is empty in every row is left out.
+ * The table, with the controls that select tags if the reader may delete them.
  * @param {string} name the repository's
  * @param {any[]} images of GET /repositories/{name}/tags?group=image
  * @param {any} about the repository's entry of GET /repositories, or null
  * @param {boolean} isFiltered
  */
 export function tagTable(name, images, about, isFiltered) {
-    const isSelectable = about?.may_delete && (images.length > 1 || images[0].tag_count > 1);
-    const rows = images.map((one) => ({tags: tagList(name, one, about, isSelectable), ...imageCells(name, one)}));
+    const content = images.length > 0 ? imageTable(name, images, about)
+        : h('p', {}, isFiltered ? 'No tag matches this filter.' : 'This page has no further images.');
+    const allLabel = images.length > 0 && `Select all ${isFiltered ? 'matching ' : ''}tags on this page`;
+
+    return about?.may_delete ? withSelection(name, allLabel, content) : content;
+}
+
+/* A column that is empty in every row is left out. */
+function imageTable(name, images, about) {
+    const rows = images.map((one) => ({tags: tagList(name, one, about), ...imageCells(name, one)}));
     const heads = Object.keys(rows[0]).filter((head) => rows.some((row) => row[head]));
 
-    return [
-        isSelectable && h('div', {class: 'actions selection'},
-            selectAllBox(isFiltered ? 'Select all matching tags on this page' : 'Select all tags on this page'),
-            deleteSelectedButton(name)),
-        table(heads, rows.map((row) => heads.map((head) => row[head])), 'tags')];
+    return table(heads, rows.map((row) => heads.map((head) => row[head])), 'tags');
 }
 
 /* Those that match the filter come first. */
-function tagList(name, {digest, tags, tag_count: total}, about, isSelectable) {
-    const lines = tags.toSorted((a, b) => b.is_match - a.is_match).map((one) =>
-        tagLine(name, {...one, digest}, about, isSelectable));
+function tagList(name, {digest, tags, tag_count: total}, about) {
+    const lines = tags.toSorted((a, b) => b.is_match - a.is_match).map((one) => tagLine(name, {...one, digest}, about));
     const unfolded = lines.length > TAGS_UNFOLDED ? TAGS_UNFOLDED - 1 : lines.length;
 
     return [lines.slice(0, unfolded), total > unfolded && folded(count(total - unfolded, 'more tag'),
@@ -41,11 +45,11 @@ function tagList(name, {digest, tags, tag_count: total}, about, isSelectable) {
             h('small', {}, `${(total - lines.length).toLocaleString()} are not listed. Use the filter to find them.`))];
 }
 
-function tagLine(name, entry, about, isSelectable) {
+function tagLine(name, entry, about) {
     const {tag, digest, ends} = entry;
 
     return h('div', {class: 'tag'},
-        isSelectable && tagSelector(entry),
+        about?.may_delete && tagSelector(entry),
         h('div', {}, link(imageAddress(name, digest), breakable(tag)),
             ends && h('small', {}, 'expires ', moment(ends))),
         h('div', {class: 'actions'},
