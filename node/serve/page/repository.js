@@ -1,81 +1,67 @@
-/* A repository and its tags. */
+/* A repository with its tags, its channels and its README. */
 
 import {repositoryActions} from './actions.js';
 import {address, link} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {copyable, filterField, folded} from './controls.js';
+import {channelsPart, loadChannels} from './channels.js';
+import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, nextPage, tabs} from './elements.js';
 import {breakable, code} from './formats.js';
-import {PLAIN_HTTP, readmePart} from './readme.js';
-import {CHART_TYPE, findRepository, lastName, repositoryPath, splitReference} from './references.js';
+import {loadFilledPage} from './paging.js';
+import {pullCommands} from './pull_commands.js';
+import {readmePart} from './readme.js';
+import {findRepository, repositoryPath} from './references.js';
 import {tagTable} from './tag_table.js';
 
-const REPOSITORY_TABS = [['tags', 'Tags'], ['readme', 'README']];
+const REPOSITORY_TABS = [['tags', 'Tags'], ['channels', 'Channels'], ['readme', 'README']];
 const TAG_ORDERS = [['newest', 'Newest'], ['version', 'Version'], ['name', 'Name']];
 export const DESCRIPTION_LABEL = 'org.opencontainers.image.description';
-
-/**
- * The lines that fetch it, for the clients of its type.
- * @param {string} reference HOST/REPOSITORY:TAG or HOST/REPOSITORY@DIGEST
- * @param {string | null} [type] "image", or the artifact's type
- */
-export function pullCommands(reference, type = 'image') {
-    if (type === CHART_TYPE) {
-        return helmCommands(reference);
-    }
-    if (type !== 'image') {
-        return [copyable(`oras pull ${reference}${PLAIN_HTTP}`)];
-    }
-    return [
-        copyable(`docker pull ${reference}`),
-        folded('For Podman, Kubernetes or a Dockerfile',
-            [`podman pull ${reference}`, `image: ${reference}`, `FROM ${reference}`].map((line) => copyable(line)))
-    ];
-}
-
-/* Helm writes the "+" of a version as "_" in the tag. */
-function helmCommands(reference) {
-    const [name, tag] = splitReference(reference);
-    const chart = reference.includes('@') ? reference : `${name} --version ${tag.replaceAll('_', '+')}`;
-    const from = `oci://${chart}${PLAIN_HTTP}`;
-
-    return [
-        copyable(`helm install ${lastName(name)} ${from}`),
-        folded('Download it or show its values', copyable(`helm pull ${from}`), copyable(`helm show values ${from}`))
-    ];
-}
 
 /** @type {import('./views.js').View} */
 export const repository = {
     menu: 'images',
-    follows: ['tags', 'pipelines', 'evidence', 'scans', 'access'],
+    follows: ['tags', 'promotions', 'pipelines', 'evidence', 'scans', 'access'],
     about: ({rest}) => ({repository: rest}),
     async load(place) {
-        const {rest, query: {q, order, last}} = place;
-        const isReadme = currentTab(place, REPOSITORY_TABS) === 'readme';
-        const tagsPath = `repositories/${part(rest)}/tags`;
-        const [first, list, about, readme] = await Promise.all([
-            get(tagsPath, {n: 1}),
-            !isReadme && get(tagsPath, {q, order, group: 'image', n: 50, last, vulnerabilities: 'counts'}),
-            findRepository(rest),
-            isReadme && optional(get(`repositories/${part(rest)}/readme`))]);
-        const {name, tags: [newest]} = first;
-        const description = about?.description || await labelOf(name, newest);
+        const {rest, query: {q, order}} = place, tagsPath = `repositories/${part(rest)}/tags`;
+        const entry = findRepository(rest);
+        const tab = currentTab(place, repositoryTabs(place.query.tab === 'channels' && await entry));
+        const loadTags = (last) => get(tagsPath, {q, order, group: 'image', n: 50, last, vulnerabilities: 'counts'});
+        const [{name, featured}, about, list, channels, readme] = await Promise.all([
+            loadFeatured(tagsPath), entry,
+            tab === 'tags' && loadFilledPage(place, loadTags, ({tags}) => tags.length === 0),
+            tab === 'channels' && loadChannels(place),
+            tab === 'readme' && optional(get(`repositories/${part(rest)}/readme`))]);
 
-        return {name, newest, description, list, about, readme};
+        return {name, featured, about, list, channels, readme};
     },
-    draw({name, newest, description, list, about, readme}, place) {
+    draw({name, featured, about, list, channels, readme}, place) {
+        const description = about?.description || featured?.config?.labels?.[DESCRIPTION_LABEL];
+
         return [
             repositoryPath(name, false),
             heading(breakable(name), about?.pipeline && pipelineLink(about), repositoryActions(about)),
             description && h('p', {class: 'lead'}, description),
-            h('div', {class: 'pulling'}, newest && pullCommands(`${location.host}/${name}:${newest.tag}`, newest.type)),
-            tabs(place, REPOSITORY_TABS),
-            h('div', {class: 'after'},
-                list ? tagsPart(name, list, about, place) : readmePart(name, readme, about?.may_push, newest?.tag))
+            h('div', {class: 'pulling'}, featured && pullCommands(featured, featured.tag)),
+            tabs(place, repositoryTabs(about)),
+            h('div', {class: 'after'}, list ? tagsPart(name, list, about, place)
+                : channels ? channelsPart(name, channels, place)
+                    : readmePart(name, readme, about?.may_push ? featured?.digest : undefined))
         ];
     }
 };
+
+function repositoryTabs(about) {
+    return REPOSITORY_TABS.filter(([id]) => id !== 'channels' || about?.stage);
+}
+
+/* The tag that stands for the repository, with its image. The view does not fail for want of the image's details. */
+async function loadFeatured(tagsPath) {
+    const {name, tags: [entry]} = await get(tagsPath, {featured: true, n: 1});
+    const found = entry && await get(`repositories/${part(name)}/images/${entry.digest}`).catch(() => null);
+
+    return {name, featured: entry && {...entry, ...found, repository: name}};
+}
 
 /* A repository of receipts belongs to a pipeline, but to none of its stages. */
 function pipelineLink({pipeline, stage: name}) {
@@ -95,16 +81,10 @@ function noTags(name, about) {
         about?.may_push && copyable(`docker push ${location.host}/${name}:TAG`));
 }
 
-/* The description in the labels of an image, which only its config has. The view does not fail for want of it. */
-function labelOf(name, entry) {
-    return entry?.type === 'image' && get(`repositories/${part(name)}/images/${entry.digest}`)
-        .then(({config}) => config?.labels?.[DESCRIPTION_LABEL], () => null);
-}
-
 function tagsPart(name, {tags, last}, about, place) {
     const {q, order = 'newest'} = place.query;
 
-    if (tags.length === 0 && !q) {
+    if (tags.length === 0 && !q && !last) {
         return noTags(name, about);
     }
     return [
@@ -112,7 +92,7 @@ function tagsPart(name, {tags, last}, about, place) {
             h('p', {class: 'choices soft'}, 'Sort by', TAG_ORDERS.map(([id, label]) => h('a', {
                 href: address(place.view, place.rest, {q, order: id}), 'aria-current': id === order && 'true'
             }, label)))),
-        tags.length > 0 ? tagTable(name, tags, about, Boolean(q)) : h('p', {}, 'No tag matches this filter.'),
+        tagTable(name, tags, about, Boolean(q)),
         nextPage(place, last)
     ];
 }

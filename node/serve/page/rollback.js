@@ -8,6 +8,7 @@ import {address, link} from './addresses.js';
 import {ITEMS_MOST, reasonField, requestSection, sendRequest, TAGS_MOST, tryWithChanges} from './ask.js';
 import {get, part} from './calls.js';
 import {drawChanges, gateList} from './changes.js';
+import {channelsAfter} from './channels.js';
 import {form, formNamed} from './controls.js';
 import {orRefusal, say} from './decisions.js';
 import {h, heading, section, stagePath} from './elements.js';
@@ -179,6 +180,8 @@ function drawRollback(data, place) {
     const deleteLink = terms && h('p', {}, link(address(place.view, place.rest,
         {...place.query, delete_tags: deletesTags ? null : true}),
     deletesTags ? 'Keep their tags instead' : 'Also delete their tags'));
+    const isRefused = !plan && chosen.length > 0; /* Only another choice of services can help. */
+    const channels = plan && channelsAfter(plan);
     const isImageKept = choice && plan && !plan.withdrawn?.some(({digest}) => digest === choice.digest);
 
     return [
@@ -190,11 +193,13 @@ function drawRollback(data, place) {
         isImageKept && h('p', {class: 'wait'}, 'Its image is not withdrawn, because it is also another release.'),
         h('div', {class: 'columns'},
             h('div', {}, plan
-                ? [releaseSection(plan, to), drawChanges(`What would change in ${to}`, changes, plan.items)]
+                ? [channels && section('Channels', channels), releaseSection(plan, to),
+                    drawChanges(`What would change in ${to}`, changes, plan.items)]
                 : h('p', {class: 'bad'}, problem)),
             h('div', {}, plan && section('Gates', gateList(plan.gates)),
-                requestSection(form('rollback', `Roll back ${place.query.repository ?? to}`, send,
-                    ticks, reasonField()))))
+                isRefused ? ticks && h('form', {name: 'rollback'}, ticks)
+                    : requestSection(form('rollback', `Roll back ${place.query.repository ?? to}`, send,
+                        ticks, reasonField()))))
     ];
 }
 

@@ -15,7 +15,7 @@ export const search = {
     follows: ['tags', 'access'],
     async load({query: {q, last, after}}) {
         const isShort = new Blob([q]).size <= NAME_MOST;
-        const isPackage = /^\s*pkg:/i.test(q) ? /^\s*pkg:\w[^/]*\/./i.test(q) : isShort;
+        const isPackage = /^\s*pkg:/i.test(q) ? /^\s*pkg:\w[^/*]*\/[^*]+$/i.test(q) : isShort && !/[*?]/.test(q);
         const wanted = {package: q, match: q?.length >= PART_LEAST ? 'part' : null};
         const [found, inPackage, installed] = await Promise.all([get('search', {q, n: 50}),
             isPackage ? allFindings({...wanted, last}) : {findings: []},
@@ -30,6 +30,7 @@ export const search = {
         return {coverage: installed.coverage, ...found, inPackage, installed};
     },
     draw({repositories, tags, images: found, vulnerabilities, inPackage, installed, coverage, is_cut: isCut}, place) {
+        const id = /^\s*\w[\w.:-]*\s*$/.test(place.query.q) ? place.query.q.trim() : 'ID';
         const sound = installed.findings.filter((one) => one.vulnerability === null);
         const parts = [
             repositories.length > 0 && section('Repositories', h('ul', {}, repositories.map((name) =>
@@ -55,7 +56,7 @@ export const search = {
             inPackage.last && h('p', {class: 'after'}, link(address('search', '', {...place.query,
                 last: inPackage.last}), 'Search more scan reports for vulnerabilities in packages')),
             isCut && h('p', {class: 'after soft'}, vulnerabilities.length > 0
-                ? ['Not all results are shown. To list them all, run ', code('caisson image list --cve'), '.']
+                ? ['Not all results are shown. To list them all, run ', code(`caisson image list --cve ${id}`), '.']
                 : 'Not all results are shown. Enter a longer search term.')
         ];
     }

@@ -36,7 +36,7 @@ def test_a_chart_with_a_readme_and_a_tag_that_moved(cluster, open_browser):
     push_artifact(cluster, name, b"second", CHART, "1.10.0")
     chart = push_artifact(cluster, name, b"third", CHART, "1.9.0_b7")
     page = open_browser(cluster.url(1)).log_in(cluster.admin)
-    page.go(f"#/repository/{name}", ".copy code", f"/{name} --version 1.9.0+b7")
+    page.go(f"#/repository/{name}", ".copy code", f"/{name} --version 1.10.0")
     assert page.texts(".tag .breakable") == ["1.9.0_b7", "1.10.0"]
     page.press(".choices a", "Version")
     page.until("tbody tr:first-child th", "1.10.0")
