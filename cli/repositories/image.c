@@ -510,8 +510,8 @@ const struct cli_command cli_image_commands[] = {
     {"search", "find images by name, tag, digest, commit or CVE",
      "Usage: caisson search TEXT\n"
      "\n"
-     "TEXT is parts of a repository name and tag, with * as wildcard, 6 digits of a\n"
-     "digest, 7 digits of a commit, or a vulnerability id. You can also use\n"
+     "TEXT is parts of a repository name and tag, with * as wildcard, 6+ digits of a\n"
+     "digest, 7+ digits of a commit, or a vulnerability id. You can also use\n"
      "REPOSITORY:TAG, even with the registry host or without the leading folders. The\n"
      "command shows up to 100 matches of each kind, and fails if there are more.\n"
      "\n"

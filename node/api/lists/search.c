@@ -52,7 +52,7 @@ struct search {
     struct access_view access;
     struct page page;
     char lower[TEXT_MAX + 1];  /* The query without a registry's host, in lower case. */
-    struct search_words words; /* Its words; of NAME:TAG, only the tag. */
+    struct search_words words; /* Its words; of NAME:TAG only the tag, and of NAME@DIGEST none. */
     struct bytes tag;          /* Prefix of a tag, as it was typed. */
     struct bytes name;         /* The NAME of NAME:TAG; empty: tags are searched everywhere. */
     struct bytes repository;   /* What that name stands for, if it is a whole one. */
@@ -161,7 +161,8 @@ static bool is_short_for(const struct search *search, struct bytes repository)
 
 static bool matches_name(const struct search *search, struct bytes name)
 {
-    return search->name.size == 0 && search_words_beyond(&search->words, name).n == 0;
+    return search->name.size == 0 && search->words.n > 0 &&
+           search_words_beyond(&search->words, name).n == 0;
 }
 
 /* Repositories by their names and old names, and tags by their beginnings. */
@@ -380,7 +381,7 @@ static void split_name(struct search *search)
     letters_lower(search->lower);
     text = bytes_of(search->lower, typed.size);
     search->tag = typed;
-    search->words = search_words_of(text);
+    search->words = search_words_of(at < 0 ? text : BYTES_NONE);
     if (at >= 0) {
         search->digest = bytes_slice(text, (size_t)at + 1, text.size);
     } else if (search->words.n > 0) {

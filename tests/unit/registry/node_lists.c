@@ -18,6 +18,9 @@ static void test_page__finds_text_in_large_and_small_letters(void **)
     assert_true(text_contains(BYTES_LITERAL("web"), BYTES_NONE));
     assert_false(text_contains(BYTES_LITERAL("web"), BYTES_LITERAL("webs")));
     assert_false(text_contains(BYTES_NONE, BYTES_LITERAL("w")));
+    assert_true(text_contains(BYTES_LITERAL("dev/shop/web"), BYTES_LITERAL("*SHOP**b*")));
+    assert_false(text_contains(BYTES_LITERAL("dev/shop/web"), BYTES_LITERAL("web*shop")));
+    assert_false(text_contains(BYTES_LITERAL("web"), BYTES_LITERAL("we*eb")));
 }
 
 static void test_page__goes_on_from_the_place_that_it_gave(void **)
