@@ -1409,6 +1409,36 @@ paths:
                         subject: {type: string, description: The digest that a deleted attachment belongs to}
                         taken_tags: {type: array, items: {type: string}, description: "In an image's first row: its former tags that were pushed again with another image"}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/deleted-repositories:
+    get:
+      summary: List the repositories that were deleted and do not exist again, newest first
+      description: They come from the audit trail. A page may be short or empty, so continue until last is null
+      operationId: listDeletedRepositories
+      tags: [Retention]
+      x-caisson-right: pull
+      parameters:
+        - {$ref: '#/components/parameters/pageSize'}
+        - {$ref: '#/components/parameters/pageAfter'}
+      responses:
+        '200':
+          description: Those that the caller may pull from. One that was deleted several times may be on several pages
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [repositories, last]
+                properties:
+                  last: {$ref: '#/components/schemas/NextPage'}
+                  repositories:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, time, by]
+                      properties:
+                        name: {type: string}
+                        time: {type: string, format: date-time}
+                        by: {type: string}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/undelete:
     post:
       summary: Restore a deleted tag, or an image with its former tags
@@ -4757,7 +4787,7 @@ paths:
       tags: [Images]
       x-caisson-right: pull
       parameters:
-        - {name: q, in: query, description: Only those with this text in their name, schema: {type: string}}
+        - {name: q, in: query, description: 'Only those with this text in their name, in which * stands for any characters', schema: {type: string}}
         - {name: repositories, in: query, description: 'Only those that match this pattern, or the one with this name', schema: {type: string}}
         - {name: without, in: query, description: Leave out the repository with this name, schema: {type: string}}
         - {name: stage, in: query, description: Only repositories in this stage. Requires pipeline, schema: {type: string}}
@@ -4830,8 +4860,9 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: tag, in: query, description: 'Only this tag, even that of an attachment', schema: {type: string}}
+        - {name: featured, in: query, description: 'Only the tag that stands for the repository: that of the head in a promotion-only stage, or else the highest version of a chart, or else the newest', schema: {type: boolean}}
         - {name: history, in: query, description: "With tag, add the tag's history, even if the tag was deleted. n and last then apply to the history", schema: {type: boolean}}
-        - {name: q, in: query, description: Only tags with this text, schema: {type: string}}
+        - {name: q, in: query, description: 'Only tags with this text, in which * stands for any characters', schema: {type: string}}
         - {name: type, in: query, description: 'Only image, or a part of an artifact''s type, such as helm. There may be fewer than n tags before the end: continue with last', schema: {type: string}}
         - {name: order, in: query, description: 'version: the highest first, then tags without a version', schema: {type: string, enum: [newest, name, version], default: newest}}
         - {name: group, in: query, description: 'List each image only once, at the first of its tags that matches, and add tags, tag_count and places. There may be fewer than n entries before the end', schema: {type: string, enum: [image]}}
@@ -4956,12 +4987,14 @@ paths:
       summary: Get the README of a repository
       description: >-
         The first layer, of at most 1 MiB, of an attachment whose artifact type is text/plain or contains "markdown" or
-        "readme", from the newest of the last 100 tags that has one. Otherwise the annotation
-        org.opencontainers.image.description of the newest image. For a name that ends in /images, this path is
+        "readme", from the featured tag (see listTags), or else the newest of the last 100 that has one. Otherwise the
+        annotation org.opencontainers.image.description of the featured image. For a name that ends in /images, this path is
         that of an image with the tag readme
       operationId: getReadme
       tags: [Images]
       x-caisson-right: pull
+      parameters:
+        - {name: digest, in: query, description: Only the README of this image, schema: {type: string}}
       responses:
         '200':
           description: The README; empty if there is none
@@ -5370,6 +5403,63 @@ paths:
                         stage: {type: string}
                         repositories: {type: string, description: The pattern of the stage}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/channels:
+    get:
+      summary: List the channels of a repository in a stage, with their releases
+      operationId: listChannels
+      tags: [Stages]
+      x-caisson-right: pull
+      parameters:
+        - {name: repository, in: query, required: true, description: 'Returns 404 if it is in no stage', schema: {type: string}}
+        - {name: channel, in: query, description: 'Only this channel. Returns 404 if it has no releases', schema: {type: string}}
+        - {name: n, in: query, description: The most releases of each channel, schema: {type: integer, default: 20, maximum: 100}}
+        - {name: last, in: query, description: "With channel, its member last in the previous response", schema: {type: string}}
+      responses:
+        '200':
+          description: The main channel, and then at most 64 others, the most recently moved first
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [channels, is_incomplete]
+                properties:
+                  is_incomplete: {type: boolean, description: There may be further channels}
+                  channels:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, is_main, head, serves, releases, last]
+                      properties:
+                        name: {type: string, description: 'Its tag, or - for a main channel without a tag'}
+                        is_main: {type: boolean}
+                        head: {allOf: [{$ref: '#/components/schemas/RecordedRelease'}], nullable: true}
+                        serves: {type: string, nullable: true, description: 'The digest that its tag points to. It is not that of the head if a rollback had no release to move the tag to'}
+                        releases: {type: array, description: From the top down, items: {$ref: '#/components/schemas/RecordedRelease'}}
+                        last: {$ref: '#/components/schemas/NextPage'}
+        default: {$ref: '#/components/responses/Errors'}
+  /api/v1/withdrawals:
+    get:
+      summary: List the withdrawn releases of a repository in a stage
+      description: A page may be short or empty, so continue until last is null
+      operationId: listWithdrawals
+      tags: [Stages]
+      x-caisson-right: pull
+      parameters:
+        - {name: repository, in: query, required: true, description: 'Returns 404 if it is in no stage', schema: {type: string}}
+        - {name: n, in: query, schema: {type: integer, default: 20, maximum: 100}}
+        - {$ref: '#/components/parameters/pageAfter'}
+      responses:
+        '200':
+          description: The release that entered last comes first
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [releases, last]
+                properties:
+                  releases: {type: array, items: {$ref: '#/components/schemas/RecordedRelease'}}
+                  last: {$ref: '#/components/schemas/NextPage'}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/withdrawn-tags:
     get:
       summary: List the withdrawn images that a channel still serves, or whose tags are still listed
@@ -5443,7 +5533,7 @@ paths:
       tags: [Images]
       x-caisson-right: pull
       parameters:
-        - {name: q, in: query, required: true, description: 'A part of a repository''s name, or of an old name that still works; the beginning of a tag, also as REPOSITORY:TAG, with a host or without the folders; at least 6 digits of a digest or a commit; the id of a vulnerability', schema: {type: string, minLength: 2, maxLength: 300}}
+        - {name: q, in: query, required: true, description: 'A part of a repository''s name, or of an old name that still works; a part of a tag, also as REPOSITORY:TAG, with a host or without the folders; several words, each a part of the name or the tag, in any letter case and with * for any characters; at least 6 digits of a digest or a commit; the id of a vulnerability', schema: {type: string, minLength: 2, maxLength: 300}}
         - {name: n, in: query, description: Maximum number of results of each kind, schema: {type: integer, default: 20, maximum: 100}}
       responses:
         '200':
@@ -7714,6 +7804,44 @@ components:
         replaced: {type: array, items: {$ref: '#/components/schemas/NamedRelease'}}
         beside: {type: array, description: The other releases that stay current, items: {$ref: '#/components/schemas/NamedRelease'}}
         leader: {allOf: [{$ref: '#/components/schemas/NamedRelease'}], nullable: true}
+        channels:
+          type: array
+          description: Only for an open rollback or its dry run. What each channel of the repository serves
+          items:
+            type: object
+            required: [name, before, after]
+            properties:
+              name: {type: string, description: 'Its tag, or - for a main channel without a tag'}
+              before: {$ref: '#/components/schemas/ServedRelease'}
+              after: {$ref: '#/components/schemas/ServedRelease'}
+    ServedRelease:
+      type: object
+      nullable: true
+      description: Null if the channel serves nothing
+      required: [digest, name, is_withdrawn]
+      properties:
+        digest: {type: string}
+        name: {type: string, description: As in NamedRelease}
+        is_withdrawn: {type: boolean}
+    RecordedRelease:
+      type: object
+      required: [name, digest, entered, is_present]
+      properties:
+        name: {type: string}
+        digest: {type: string}
+        entered: {type: string, format: date-time}
+        is_present: {type: boolean, description: The repository still has its image}
+        is_head: {type: boolean, description: Only in the releases of a channel}
+        has_led: {type: boolean, description: 'Only in the releases of a channel. It is or was its head'}
+        withdrawal:
+          type: object
+          description: Only if it is withdrawn. It has only the time if the rollback was removed from the history
+          required: [time]
+          properties:
+            time: {type: string, format: date-time}
+            promotion: {type: string}
+            requester: {type: string}
+            reason: {type: string}
     NamedRelease:
       type: object
       required: [digest, name]
@@ -7979,13 +8107,13 @@ components:
           nullable: true
           required: [tag, digest, attachment]
           properties:
-            tag: {type: string}
+            tag: {type: string, nullable: true, description: Null only with the parameter digest}
             digest: {type: string}
             attachment: {type: string, nullable: true, description: 'Its digest; null: the text is an annotation'}
-            is_packed: {type: boolean, description: 'Present if the text is the README inside a Helm chart, and not an annotation. It is used if the newest image is a chart that has no attached README'}
+            is_packed: {type: boolean, description: 'Present if the text is the README inside a Helm chart, and not an annotation. It is used if the featured or requested image is a chart that has no attached README'}
         attachment_problem: {type: string, description: 'Present if an attached README was passed over because it is larger than 1 MiB'}
         markdown_problem: {type: string, description: 'Present if the Markdown could not be parsed within 1 s of CPU time and 16 MiB of memory, with the reason. The tree then has the text in one pre element'}
-        chart_problem: {type: string, description: 'Present if the README inside the newest chart could not be read, with the reason. The archive may have at most 4 MiB, and only its first 32 MiB are unpacked'}
+        chart_problem: {type: string, description: 'Present if the README inside the chart could not be read, with the reason. The archive may have at most 4 MiB, and only its first 32 MiB are unpacked'}
         text: {type: string}
         tree:
           type: array
@@ -8052,6 +8180,7 @@ components:
         media_type: {type: string}
         type: {type: string, description: 'image, or the artifact''s type'}
         tags: {type: array, items: {type: string}, description: The tags that name it in this repository}
+        chart_version: {type: string, description: 'Only for a chart that has its version as a tag. The value for --version in Helm'}
         version: {$ref: '#/components/schemas/Version'}
         vulnerabilities: {$ref: '#/components/schemas/Vulnerabilities'}
         annotations: {type: object, additionalProperties: {type: string}}

@@ -1,6 +1,8 @@
 #include "node/api/lists/lists.h"
 
+#include "node/api/lists/channels.h"
 #include "node/api/lists/chart_values.h"
+#include "node/api/lists/deleted_repositories.h"
 #include "node/api/lists/findings.h"
 #include "node/api/lists/sbom.h"
 #include "node/api/lists/stage_changes.h"
@@ -14,6 +16,11 @@
 
 const struct route routes_lists[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/board", ACCESS_LOGIN, .view = board_get, .is_long = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/channels", ACCESS_LOGIN, .view = channels_get, .is_long = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/withdrawals", ACCESS_LOGIN, .view = withdrawals_get,
+              .is_long = true),
+    API_ROUTE(HTTP_GET_, "/api/v1/deleted-repositories", ACCESS_LOGIN,
+              .view = deleted_repositories_get, .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/digests", ACCESS_LOGIN, .view = digests_get, .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/environments/{stage}/changes", ACCESS_LOGIN,
               .view = stage_changes_get, .state_size = sizeof(struct stage_changes),

@@ -8,9 +8,10 @@ import {button, choice, field} from './controls.js';
 import {act, notice, say} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {facts, h, mark, onlyThere} from './elements.js';
-import {bytes, code, count, minute, moment, short} from './formats.js';
+import {bytes, code, minute, moment, short} from './formats.js';
 import {findRepository, isOfEvidence} from './references.js';
 import {releasedBy} from './released.js';
+import {askToDeleteTag} from './tag_deletion.js';
 import {me} from './visit.js';
 
 /**
@@ -79,8 +80,11 @@ async function checkDeletion(reference) {
     }
 }
 
-/* The tags that name an image now, and where it runs. known: GET /digests/{digest}. */
-function usesOf(known) {
+/**
+ * The tags that name an image now, and where it runs.
+ * @param {any} known GET /digests/{digest}
+ */
+export function usesOf(known) {
     const holders = [...new Set((known.leases ?? []).map((one) => one.holder))];
 
     return {
@@ -90,7 +94,12 @@ function usesOf(known) {
     };
 }
 
-function tagsFact(label, stays) {
+/**
+ * A row for facts(); false if there are no tags.
+ * @param {string} label
+ * @param {any[]} stays the tags of usesOf()
+ */
+export function tagsFact(label, stays) {
     return stays.length > 0 && [label, someNames(stays.map((one) => `${one.repository}:${one.tag}`))];
 }
 
@@ -103,100 +112,6 @@ function announce(answer, text) {
 }
 
 /* --- tags --------------------------------------------------------------------------------------------------------- */
-
-function askToDeleteTag(name, {tag, digest}) {
-    const preview = async () => {
-        const {tags, runsIn, gap} = usesOf(await get(`digests/${digest}`));
-        const others = tags.filter((one) => one.repository === name && one.tag !== tag);
-
-        return [
-            h('p', {}, 'Pulls of ', code(`${name}:${tag}`), ' will fail. Its image is kept',
-                others.length > 0 || gap ? '.' : ', without a tag.'),
-            facts(['Image', code(short(digest), digest)], tagsFact('Its other tags', others), runsIn), gap,
-            h('p', {class: 'soft'}, 'You can restore the tag under “Deleted tags” for at least seven days.')];
-    };
-
-    /* With the digest, the API refuses if the tag has moved since it was shown. */
-    confirmAction({title: `Delete the tag ${tag}?`, preview, verb: 'Delete tag', isDestructive: true,
-        action: async () => announce(
-            await act('DELETE', `repositories/${part(name)}/tags?${new URLSearchParams({tag, digest})}`),
-            `Deleted ${name}:${tag}.`)});
-}
-
-/**
- * A checkbox that selects a tag for deleteSelectedButton(). Its value clears the selection when the tag moves, or
- * when a new filter no longer matches it.
- * @param {{tag: string, digest: string, is_match: boolean}} entry
- */
-export function tagSelector({tag, digest, is_match: isMatch}) {
-    return h('input', {type: 'checkbox', name: 'selected', value: `${tag}@${digest}@${isMatch}`,
-        'aria-label': `Select ${tag}`, 'data-match': isMatch, onchange: showSelection});
-}
-
-/** @returns {HTMLInputElement[]} */
-function tagSelectors(css = '') {
-    return [...document.querySelectorAll(`input[name=selected]${css}`)].filter((box) =>
-        box instanceof HTMLInputElement);
-}
-
-/* Makes selectAllBox() show whether all, some or none of its tags are selected. */
-function showSelection() {
-    const all = document.querySelector('input[name=all]'), boxes = tagSelectors('[data-match]');
-
-    if (all instanceof HTMLInputElement) {
-        all.checked = boxes.every((box) => box.checked);
-        all.indeterminate = !all.checked && tagSelectors(':checked').length > 0;
-    }
-}
-
-/**
- * A checkbox that selects the tags in the view that match its filter, but not the other tags of their images.
- * @param {string} label
- */
-export function selectAllBox(label) {
-    const onchange = ({target: {checked}}) => {
-        for (const box of tagSelectors(checked ? '[data-match]' : '')) {
-            box.checked = checked;
-        }
-        document.querySelectorAll('details:has([name=selected]:checked)').forEach((one) =>
-            one.setAttribute('open', ''));
-    };
-
-    queueMicrotask(showSelection); /* After the redraw, which may have brought other tags. */
-    return h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'all', onchange}), label);
-}
-
-/** @param {string} name the repository's */
-export function deleteSelectedButton(name) {
-    return button('Delete selected tags', () => {
-        const tags = tagSelectors(':checked').map((box) => box.value.split('@'));
-
-        return tags.length > 0 ? askToDeleteTags(name, tags) : say('Select the tags that you want to delete.', 'bad');
-    }, 'danger');
-}
-
-/* tags: pairs of tag and digest. */
-function askToDeleteTags(name, tags) {
-    let done = 0; /* After a failure, the next attempt continues with the tag that failed. */
-    const preview = () => [
-        h('p', {}, 'Pulls of these tags will fail. Their images are kept.'),
-        h('p', {}, tags.map(([tag]) => [mark('place', tag), ' '])),
-        h('p', {class: 'soft'}, 'You can restore a tag under “Deleted tags” for at least seven days.')];
-    const action = async () => {
-        for (; done < tags.length; done++) {
-            const [tag, digest] = tags[done];
-
-            if (!await act('DELETE', `repositories/${part(name)}/tags?${new URLSearchParams({tag, digest})}`)) {
-                return say(`Deleted ${done} of ${count(tags.length, 'tag')}, and stopped at ${tag}. ` +
-                    notice.textContent, 'bad');
-            }
-        }
-        return announce(true, `Deleted ${count(done, 'tag')} from ${name}.`);
-    };
-
-    confirmAction({title: `Delete ${count(tags.length, 'tag')} from ${name}?`, preview, verb: 'Delete tags',
-        isDestructive: true, action});
-}
 
 const EXPIRIES = [['1h', 'an hour'], ['24h', 'a day'], ['7d', 'a week'], ['14d', '2 weeks'], ['30d', '30 days'],
     ['90d', '90 days'], ['365d', 'a year']];

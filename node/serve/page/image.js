@@ -13,9 +13,10 @@ import {bar, currentTab, facts, h, heading, mark, section, table, tabs} from './
 import {ago, breakable, bytes, code, count, minute, moment, short} from './formats.js';
 import {sourcesOf, stagesOf} from './gates.js';
 import {promotionMark} from './promotion.js';
+import {pullCommandsByBoth} from './pull_commands.js';
+import {imageReadmeTab, loadImageReadme} from './readme.js';
 import {CHART_TYPE, findRepository, isOfEvidence, lastName, referenceLink, repositoryPath,
     splitReference} from './references.js';
-import {pullCommands} from './repository.js';
 import {me} from './visit.js';
 import {absentPlatforms, loadFindings, scanSummary, SEVERITIES, severitiesIn, severityMarks,
     vulnerabilitiesTab} from './vulnerabilities.js';
@@ -40,6 +41,7 @@ export const image = {
         const values = query.tab === 'values' && found.type === CHART_TYPE && await loadValues(found);
 
         found.hasSbom = found.type !== 'image' && await hasSbom(found);
+        found.readme = query.tab === 'readme' && await loadImageReadme(found);
 
         if (me?.isVisitor) { /* Stages, promotions and holds need a login. */
             return {found, known: null, holders: [], waiting: [], next: [], attached, list, values};
@@ -83,6 +85,7 @@ export const image = {
             tabs(place, parts, {platform: place.query.platform}),
             tab === 'overview' && imageOverview({found, known, holders, tag}, place),
             tab === 'vulnerabilities' && vulnerabilitiesTab(found, list, place, stem),
+            tab === 'readme' && imageReadmeTab(found),
             tab === 'values' && valuesTab(values, stem),
             attached && isAttachmentTab(tab) &&
                 [platformChoices(found, place), attachmentTab(attached, place, stem)]
@@ -90,12 +93,13 @@ export const image = {
     }
 };
 
-const IMAGE_TABS = [['overview', 'Overview'], ['values', 'Values'], ['vulnerabilities', 'Vulnerabilities'],
-    ['packages', 'Packages'], ['provenance', 'Provenance'], ['signatures', 'Signatures']];
+const IMAGE_TABS = [['overview', 'Overview'], ['readme', 'README'], ['values', 'Values'],
+    ['vulnerabilities', 'Vulnerabilities'], ['packages', 'Packages'], ['provenance', 'Provenance'],
+    ['signatures', 'Signatures']];
 
 /* The registry's scanners read only images. A chart has those tabs only if a report or an SBOM is attached to it. */
 function tabsOf({type, vulnerabilities: scan, hasSbom: packages}) {
-    const applies = {values: type === CHART_TYPE,
+    const applies = {readme: type === CHART_TYPE, values: type === CHART_TYPE,
         ...type !== 'image' && {vulnerabilities: scan?.reports.length > 0, packages}};
 
     return IMAGE_TABS.filter(([id]) => applies[id] ?? true);
@@ -109,8 +113,7 @@ function imageOverview({found, known, holders, tag}, place) {
             link(address(place.view, place.rest, {tab: 'vulnerabilities'}), 'Vulnerabilities'),
             ': ', scanSummary(scan)),
         scan?.absent?.length > 0 && h('p', {class: 'wait'}, absentPlatforms(scan.absent)),
-        tag && pullCommands(`${location.host}/${name}:${tag}`, found.type)[0],
-        pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
+        pullCommandsByBoth(found, tag),
         found.differences && section('Differences', h('p', {}, 'From ', referenceLink(found.differences)),
             differences(found.differences)),
         releaseStates(known?.releases ?? []),
@@ -203,13 +206,14 @@ const OCI = 'org.opencontainers.image.';
 
 function contents(found, place) {
     const {[`${OCI}revision`]: revision, ...labels} = {...found.config?.labels, ...found.annotations};
-    const source = labels[`${OCI}source`];
+    const source = labels[`${OCI}source`], platform = found.platform ?? found.config?.platform;
 
     return [
         platformChoices(found, place),
         found.layers.length > 0 && table(['created by', 'size', 'layer'], found.layers.map((layer) =>
             [code(layer.command ?? 'unknown'), bytes(layer.bytes), code(short(layer.digest), layer.digest)])),
         facts(
+            platform && ['Platform', platform],
             (found.commit ?? revision) && ['Commit', commitLink(source, found.commit ?? revision)],
             /* crane, ko and Bazel write the year 1 or 1970 for no time. */
             Date.parse(found.config?.created) > 0 && ['Built', moment(found.config.created)],

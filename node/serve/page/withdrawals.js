@@ -3,6 +3,7 @@
 import {address, link} from './addresses.js';
 import {sendRequest, TAGS_MOST, tryOut} from './ask.js';
 import {gateList, namesOf} from './changes.js';
+import {channelsAfter} from './channels.js';
 import {button, field} from './controls.js';
 import {orRefusal} from './decisions.js';
 import {confirmAction} from './dialog.js';
@@ -113,7 +114,8 @@ function askToWithdraw({repository: name, pipeline, stage: to, state}, digest, t
     const request = () =>
         ({pipeline, to, kind: 'rollback', withdraw: withdrawEntries(name, digest, tick.checked ? tags : [])});
     const show = (plan) => result.replaceChildren(h('div', {},
-        plan.problem ? h('p', {class: 'bad'}, plan.problem) : [releaseEffects(plan), gateList(plan.gates)]));
+        plan.problem ? h('p', {class: 'bad'}, plan.problem)
+            : [channelsAfter(plan), releaseEffects(plan), gateList(plan.gates)]));
     /* An answer is dropped if the reader has changed the check box again meanwhile. */
     const onchange = async () => {
         const wasChecked = tick.checked, plan = await orRefusal(tryOut(request()));

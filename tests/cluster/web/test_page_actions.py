@@ -225,9 +225,10 @@ def test_select_all_takes_only_the_tags_that_match(shop, open_browser):
     page.until("main input[type=search]").send_keys("rc")
     page.until("label", "Select all matching tags")
     assert len(page.texts("tbody tr")) == 2
-    assert page.script("return document.querySelectorAll('[name=selected]:checked').length") == 7
+    page.until(".selected-tags", "9 tags selected")
     for _ in ("clear", "select"):
         page.press("label", "Select all matching tags")
+    assert page.script("return document.querySelectorAll('[name=selected]:checked').length") == 7
     page.press("input[aria-label='Select rc-1a']")
     page.until("input[name=all]:indeterminate")
     assert not page.problems(axe())

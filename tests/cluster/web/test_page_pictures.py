@@ -61,9 +61,9 @@ def test_a_plot_tells_its_numbers(shop, open_browser):
 
 
 def test_pulls_and_releases_reach_the_plots(shop, open_browser):
-    (image, _) = shop.do("GET", "/repositories/prod/shop/api/images/stable")["platforms"]
     for _ in range(40):
-        caisson.expect(shop.cluster.call(1, f"/v2/prod/shop/api/manifests/{image['digest']}"), 200)
+        caisson.expect(shop.cluster.call(1, "/v2/prod/shop/api/manifests/stable", headers={"Accept": caisson.INDEX}),
+                       200)
     caisson.wait_until(lambda: sum(shop.do("GET", "/statistics")["series"]["pulls"]) >= 40, 10, "the pulls are counted")
     page = open_browser(shop.cluster.url(1)).log_in(shop.cluster.admin)
     page.press("#top a", "Usage")

@@ -42,9 +42,8 @@ def pull(cluster, times):
     """Pulls each image of prod so many times, and waits until the statistics have it."""
     for name, count in times.items():
         repository = f"prod/shop/{name}"
-        image = cluster.call(1, f"/api/v1/repositories/{repository}/images/stable").json()["platforms"][0]
         for _ in range(count):
-            caisson.expect(cluster.call(1, f"/v2/{repository}/manifests/{image['digest']}"), 200)
+            caisson.expect(cluster.call(1, f"/v2/{repository}/manifests/stable", headers={"Accept": caisson.INDEX}), 200)
     caisson.wait_until(lambda: sum(cluster.call(1, "/api/v1/statistics").json()["series"]["pulls"])
                        >= sum(times.values()), 90, "the pulls are counted")
 

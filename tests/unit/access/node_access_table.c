@@ -128,6 +128,9 @@ static const struct expected {
     {PUT | DELETE, "/api/v1/webhooks/{webhook}", ACCESS_OWNER},
     {POST, "/api/v1/webhooks/{webhook}/resend", ACCESS_OWNER},
     {POST, "/api/v1/webhooks/{webhook}/test", ACCESS_OWNER},
+    {GET, "/api/v1/channels", ACCESS_LOGIN},
+    {GET, "/api/v1/withdrawals", ACCESS_LOGIN},
+    {GET, "/api/v1/deleted-repositories", ACCESS_LOGIN},
     {GET, "/api/v1/findings", ACCESS_LOGIN},
     {GET, "/api/v1/repositories", ACCESS_LOGIN}, /* Or none, for what is public. */
     {GET, "/api/v1/repositories/{name}/readme", ACCESS_PULL},
