@@ -24,9 +24,11 @@ def bench_page(options, say):
             results = [(name, *large.measure(page, address, css)) for name, address, css in views]
     say("## The web page of a large registry")
     say()
-    say(f"{REPOSITORIES:,} repositories, {TAGS:,} tags in one of them, {large.PROMOTIONS} open promotions. Three nodes "
+    say(f"{large.PIPELINES} pipelines, {REPOSITORIES:,} repositories, {TAGS:,} tags in one of them, "
+        f"{large.PROMOTIONS} open promotions. Three nodes "
         f"and Chromium share the machine; {options.busy()}. The time is from the new address to the first rows, the "
         "best of three; the size is that of all answers until then. The aim is 300 ms and 200 kB. The document itself "
         f"has {len(document) / 1000:.0f} kB, compressed; unpacked, {len(gzip.decompress(document)) / 1000:.0f} kB.")
     say()
-    table(say, ["view", "ms", "kB"], [[name, f"{ms:.0f}", f"{size / 1000:.0f}"] for name, ms, size in results])
+    table(say, ["view", "ms", "requests", "kB"],
+          [[name, f"{ms:.0f}", str(requests), f"{size / 1000:.0f}"] for name, ms, requests, size in results])

@@ -8,10 +8,12 @@ import {empty, h, nextPage, section} from './elements.js';
 import {pipelineFreezes} from './holds.js';
 
 const BOARDS_SHOWN = 10, SERVICES_SHOWN = 20;
+const BOARDS_SEARCHED = 50; /* Each takes a request. */
 
 /* Returns the next pipelines in which the reader sees a service. */
 async function loadBoards(pipelines, q, after) {
-    const left = pipelines.filter(({name}) => !after || name > after), boards = [];
+    const later = pipelines.filter(({name}) => !after || name > after);
+    const left = later.slice(0, BOARDS_SEARCHED), boards = [];
     let last = null;
 
     while (left.length > 0 && boards.length < BOARDS_SHOWN) {
@@ -20,7 +22,7 @@ async function loadBoards(pipelines, q, after) {
             ({pipeline, matrix: await optional(get('board', {pipeline: pipeline.name, q, n: SERVICES_SHOWN}))})));
 
         boards.push(...loaded.filter(({matrix}) => matrix && movingFirst(matrix).length > 0));
-        last = left.length > 0 ? some.at(-1).name : null;
+        last = some.at(-1) !== later.at(-1) ? some.at(-1).name : null;
     }
     return {boards, last};
 }
@@ -60,7 +62,7 @@ export function drawOverview({waiting, blocked, isMoreOpen, boards, last}, place
             isMoreOpen && h('p', {class: 'after soft'}, 'Older promotions may also be blocked. See the stages below.')),
         h('div', {class: 'after'}, filterField(place, 'Filter services by name')),
         boards.map((one) => drawBoard(one, q)),
-        boards.length === 0 && (q ? empty('No service matches', 'Try a shorter part of its name.')
+        boards.length === 0 && !last && (q ? empty('No service matches', 'Try a shorter part of its name.')
             : empty('No services to show', 'A service appears here once it has an image that you may pull.')),
         nextPage(place, last));
 }

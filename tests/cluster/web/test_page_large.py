@@ -13,8 +13,9 @@ def test_no_view_loads_much(shop, open_browser):
     views = make_large(shop, 400, 1000)
     page = page_as(shop, open_browser, "admin")
     for _, address, css in views:
-        _, size = measure(page, address, css, turns=1)
-        assert 0 < size < 200_000, (address, size)
+        _, requests, size = measure(page, address, css, turns=1)
+        most = 60 if address.startswith("#/board?") else 20  # That search asks up to 50 pipelines.
+        assert 0 < size < 200_000 and requests <= most, (address, requests, size)
 
 
 def test_long_names_and_many_parts_stay_readable(shop, open_browser):

@@ -7,6 +7,7 @@ import json
 import caisson
 from releases import login
 
+PIPELINES = 50
 PROMOTIONS = 200
 WORKERS = 12
 EMPTY = b"{}"
@@ -19,10 +20,10 @@ UNTIL_ROWS = """
     location.hash = address;
     look();
 """
-# The bytes of one load. A view loads again after each change, so each address counts once.
+# The requests and bytes of one load. A view loads again after each change, so each address counts once.
 LOADED = """
     const sizes = new Map(performance.getEntriesByType('resource').map((one) => [one.name, one.encodedBodySize]));
-    return [...sizes.values()].reduce((sum, size) => sum + size, 0);
+    return [sizes.size, [...sizes.values()].reduce((sum, size) => sum + size, 0)];
 """
 
 
@@ -66,14 +67,22 @@ def make_large(shop, repositories, tags):
     fill(shop.cluster, names, [f"t{number}" for number in range(tags)])
     for name in names[:PROMOTIONS]:
         shop.ask(name.removeprefix("dev/shop/"), "1.0", "test")
+    teams = [f"team-{number:02}" for number in range(1, PIPELINES)]
+    for team in teams:
+        shop.do("PUT", f"/pipelines/{team}", {"pipeline": team, "stages": [
+            {"name": stage, "repos": f"{stage}/{team}/*"} for stage in ("dev", "test", "prod")]})
+    fill(shop.cluster, [f"dev/{team}/{service}" for team in teams for service in ("api", "web", f"of-{team}")], [])
     big, row, title = names[0], "main tbody th", "main h1"
     digest = shop.push(big, "own")
     pushed = shop.do("GET", f"/repositories/{big}/tags?tag=own")["tags"][0]["since"]
     return [
+        ("all pipelines", "#/board", ".board td"),
+        ("a service of the last one", f"#/board?q=of-{teams[-1]}", ".board td"),
         ("releases", "#/board/shop", ".board td"),
         ("their graph", "#/board/shop?tab=graph", title),
         ("their statistics", "#/board/shop?tab=statistics", title),
         ("a pipeline", "#/pipeline/shop", title),
+        ("its editor", "#/edit/shop", "main textarea"),
         ("a promotion", f"#/promotion/{shop.waiting}", title),
         ("a request for one", f"#/ask/shop/test/{big}:own", "main form"),
         ("a rollback", "#/rollback/shop/prod/1", title),
@@ -85,6 +94,7 @@ def make_large(shop, repositories, tags):
         ("all repositories", "#/images?tab=all", row),
         ("the repository with most tags", f"#/repository/{big}", row),
         ("its tags by version", f"#/repository/{big}?order=version", row),
+        ("its channels", f"#/repository/{big}?tab=channels", title),
         ("its README", f"#/repository/{big}?tab=readme", title),
         ("the history of a tag", f"#/history/{big}:own", row),
         ("what was deleted from it", f"#/deleted/{big}", title),
@@ -92,6 +102,7 @@ def make_large(shop, repositories, tags):
         *((f"an image's {tab}", f"#/image/test/shop/api:2.1.0?tab={tab}", title)
           for tab in ("vulnerabilities", "packages", "provenance", "signatures")),
         ("a search that finds most repositories", "#/search?q=many-0", "section li"),
+        ("a search for a part of a tag", f"#/search?q={tags - 1}", "section li"),
         ("deleted repositories", "#/deleted", title),
         ("scans", "#/scans", title),
         ("usage", "#/usage", title),
@@ -105,9 +116,9 @@ def make_large(shop, repositories, tags):
 
 
 def measure(page, address, css, turns=3):
-    """(The best time to the first rows in ms, the bytes until then)"""
+    """(The best time to the first rows in ms, the requests and the bytes until then)"""
     times = []
     for _ in range(turns):
         page.go("#/person/dave", "h1", "dave")
         times.append(page.driver.execute_async_script(UNTIL_ROWS, address, css))
-    return min(times), page.script(LOADED)
+    return min(times), *page.script(LOADED)
