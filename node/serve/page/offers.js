@@ -137,8 +137,9 @@ export function situationButtons(situation, tags) {
     const deletable = actionsOf(situation, 'delete_tags').some(({code}) => !code) ? tags : [];
 
     return [
-        withdrawalsOf(situation).map(({action, code}) => !code && button(
-            action === 'withdraw' ? 'Withdraw' : 'Delete its tags', () => askToWithdraw(situation, deletable), 'danger')),
+        withdrawalsOf(situation).map(({action, code}) => !code &&
+            button(action === 'withdraw' ? 'Withdraw' : 'Delete its tags', () => askToWithdraw(situation, deletable),
+                'danger')),
         actionsOf(situation, 'quarantine').map(() => button('Quarantine', () => askToQuarantine(situation)))];
 }
 
