@@ -5,11 +5,11 @@
 #include "base/nearest.h"
 #include "cli/answers.h"
 #include "cli/config/folder.h"
-#include "cli/config/lines.h"
 #include "cli/config/trusted_root.h"
 #include "cli/input.h"
 #include "cli/report.h"
 #include "node/api/forms/form.h"
+#include "node/api/forms/form_file.h"
 #include "node/api/yaml_json.h"
 
 #include <limits.h>
@@ -111,7 +111,7 @@ struct reading {
     struct config_files *out;
     struct config_folder *folder; /* NULL: the file was named. */
     const char *path;             /* The path of the current file. */
-    struct config_text file;
+    struct form_file file;
     char place[PATH_MAX + 64]; /* The location of the current document. */
 };
 
@@ -227,29 +227,6 @@ static enum error add_document(struct reading *reading, const struct form_kind *
 
 /* --- documents -------------------------------------------------------------------------------- */
 
-static enum error translate(const struct config_text *file, const struct form_kind *kind,
-                            const json_t *document, json_t **out, struct reason *why)
-{
-    struct form_place empty;
-
-    *out = NULL;
-    if (form_check_gate_types(kind, document, why) != OK) {
-        return ERROR_INVALID;
-    }
-    /* The command line checks for empty values, because it knows the line numbers, and because
-     * `null` must keep meaning "omitted" in the API. */
-    if (form_check_empty(kind, document, &empty, why) != OK) {
-        size_t line = config_line_of(file, &empty);
-
-        if (line > 0) {
-            reason_prefix(why, "line %zu", line);
-        }
-        return ERROR_INVALID;
-    }
-    return form_check(kind, document, why) != OK ? ERROR_INVALID
-                                                 : form_read(kind, document, out, why);
-}
-
 /* False: after a message. */
 static bool take_object(struct reading *reading, const struct form_kind *kind,
                         const json_t *document)
@@ -258,7 +235,7 @@ static bool take_object(struct reading *reading, const struct form_kind *kind,
     bool is_good = true;
     struct reason why;
     json_t *object;
-    enum error error = translate(&reading->file, kind, document, &object, &why);
+    enum error error = form_file_translate(&reading->file, kind, document, &object, &why);
 
     if (error == OK) {
         is_good = take_files(reading, object) &&
@@ -423,7 +400,7 @@ static bool take_text(struct reading *reading, const char *path, struct bytes te
     size_t n = json_array_size(file.written);
 
     reading->path = path;
-    reading->file = (struct config_text){text, file.written};
+    reading->file = (struct form_file){text, file.written};
     if (!is_good) {
         (void)cli_fail(CLI_USAGE, "%s, %s", shown, why.text);
     } else if (n == 0) {

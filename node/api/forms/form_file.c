@@ -1,4 +1,4 @@
-#include "cli/config/lines.h"
+#include "node/api/forms/form_file.h"
 
 #include "node/api/forms/form.h"
 #include "node/core/yaml_tree.h"
@@ -28,7 +28,8 @@ static size_t find(const struct yaml_node *node, const json_t *value,
     return line;
 }
 
-size_t config_line_of(const struct config_text *file, const struct form_place *place)
+/* From 1; 0: unknown. It parses the text again, so use it only for an error. */
+static size_t line_of(const struct form_file *file, const struct form_place *place)
 {
     struct yaml_tree tree;
     struct reason unused;
@@ -39,4 +40,26 @@ size_t config_line_of(const struct config_text *file, const struct form_place *p
     }
     yaml_tree_release(&tree);
     return line;
+}
+
+enum error form_file_translate(const struct form_file *file, const struct form_kind *kind,
+                               const json_t *document, json_t **out, struct reason *why)
+{
+    struct form_place empty;
+
+    *out = NULL;
+    if (form_check_gate_types(kind, document, why) != OK) {
+        return ERROR_INVALID;
+    }
+    /* Only files are checked for empty values: `null` must keep meaning "omitted" in the API. */
+    if (form_check_empty(kind, document, &empty, why) != OK) {
+        size_t line = line_of(file, &empty);
+
+        if (line > 0) {
+            reason_prefix(why, "line %zu", line);
+        }
+        return ERROR_INVALID;
+    }
+    return form_check(kind, document, why) != OK ? ERROR_INVALID
+                                                 : form_read(kind, document, out, why);
 }
