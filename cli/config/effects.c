@@ -161,6 +161,28 @@ bool config_effects_on_tags(const struct cli_client *client, const json_t *setti
     return destroys;
 }
 
+static json_t *promotion_sentence(const json_t *trial)
+{
+    const char *code = cli_text(trial, "code"), *gate = cli_text(trial, "gate");
+    int64_t n_lost = json_member_int(trial, "lost_approvals", 0);
+    struct buffer text;
+    json_t *sentence;
+
+    buffer_init(&text, 4096);
+    buffer_print(&text, "the promotion %s to %s is %s, and would be %s", cli_text(trial, "id"),
+                 cli_text(trial, "to"), cli_text(trial, "now"), cli_text(trial, "then"));
+    if (code[0] != '\0') {
+        buffer_print(&text, ": %s%s%s", code, gate[0] != '\0' ? " at the gate " : "", gate);
+    }
+    if (n_lost > 0) {
+        buffer_print(&text, "; it would lose %lld approval%s", (long long)n_lost,
+                     cli_plural(n_lost));
+    }
+    sentence = json_of_text(buffer_view(&text));
+    buffer_release(&text);
+    return sentence;
+}
+
 void config_effects_on_promotions(const struct cli_client *client, const json_t *settings,
                                   const json_t *plan, json_t *sentences)
 {
@@ -182,13 +204,7 @@ void config_effects_on_promotions(const struct cli_client *client, const json_t 
             preview(client, &call, CLI_PATH("the effect on the promotions of %s", name), sentences);
         json_array_foreach(json_object_get(answer, "open"), k, open)
         {
-            const char *code = cli_text(open, "code");
-
-            json_array_append_new(sentences,
-                                  json_sprintf("the promotion %s to %s is %s, and would be %s%s%s",
-                                               cli_text(open, "id"), cli_text(open, "to"),
-                                               cli_text(open, "now"), cli_text(open, "then"),
-                                               code[0] != '\0' ? ": " : "", code));
+            json_array_append_new(sentences, promotion_sentence(open));
         }
         json_decref(answer);
     }

@@ -130,6 +130,7 @@ enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason
     error = error != OK ? error : pipeline_check_keys(pipeline, why);
     if (error == OK) {
         warn_times(document, "", warnings);
+        zone_rules_warn(document, warnings);
         signer_faults_warn(document, clock_wall_ms(), warnings);
         for (size_t i = 0; i < pipeline->n_stages; i++) {
             warn_stage(pipeline, &pipeline->stages[i], warnings);
@@ -204,6 +205,17 @@ static void warn_of_people(const struct pattern_scope *scope, const json_t *valu
     {
         warn_of_people(scope, member, place, warnings);
     }
+}
+
+void lint_pipeline_in(const struct pattern_scope *scope, const json_t *document, json_t *warnings)
+{
+    field_spelling previous = field_spelling_use(form_pipeline_spelling);
+    struct reason why;
+
+    if (lint_pipeline(document, warnings, &why) == OK && scope->txn != NULL) {
+        warn_of_people(scope, document, NULL, warnings);
+    }
+    field_spelling_use(previous);
 }
 
 /* --- months ----------------------------------------------------------------------------------- */
@@ -312,13 +324,10 @@ static void warn_of_receiver(struct worker *worker, struct bytes name, const jso
 void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
                   const json_t *setting, json_t *warnings)
 {
-    field_spelling previous = field_spelling_use(form_pipeline_spelling);
     json_t *own = json_array();
-    struct reason why;
 
-    if (strcmp(kind, "pipelines") == 0 && lint_pipeline(setting, own, &why) == OK &&
-        scope->txn != NULL) {
-        warn_of_people(scope, setting, NULL, own);
+    if (strcmp(kind, "pipelines") == 0) {
+        lint_pipeline_in(scope, setting, own);
     }
     if (strcmp(kind, "scanners") == 0) {
         warn_of_host(setting, "database", own);
@@ -334,7 +343,6 @@ void lint_setting(const struct pattern_scope *scope, const char *kind, struct by
              name.size > 0 ? " " : "", BYTES_ARG(name), json_string_value(json_array_get(own, i)));
     }
     json_decref(own);
-    field_spelling_use(previous);
 }
 
 void lint_for_dry_run(struct exchange *exchange, const struct pattern_scope *scope,

@@ -15,6 +15,9 @@ struct worker;
 
 /* Parses a pipeline, and appends sentences to warnings. ERROR_INVALID. */
 enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why);
+/* Appends the sentences of lint_pipeline(), and those about unknown people if the scope has a
+ * catalog. An invalid pipeline has none. */
+void lint_pipeline_in(const struct pattern_scope *scope, const json_t *document, json_t *warnings);
 /* ERROR_INVALID if a cluster would refuse the pipeline as a new one. It is apart from
  * lint_pipeline(), because a cluster accepts the same faults in a pipeline that has them already.
  */

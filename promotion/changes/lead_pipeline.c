@@ -165,6 +165,11 @@ static bool check_owner(const struct command_context *context, const struct pipe
     return is_allowed;
 }
 
+bool lead_pipeline_takes_proposals(const struct pipeline *in_force)
+{
+    return in_force->changes.min > 0;
+}
+
 bool lead_pipeline_check(const struct command_context *context, const struct pipeline *pipeline,
                          struct outcome *outcome)
 {
@@ -178,7 +183,8 @@ bool lead_pipeline_check(const struct command_context *context, const struct pip
         return lead_refuse(outcome, OWNED_PIPELINE, name, "it does not exist yet");
     }
     if (check_owner(context, in_force, pipeline, outcome) &&
-        check_uses(context->txn, in_force, pipeline, outcome) && in_force->changes.min == 0 &&
+        check_uses(context->txn, in_force, pipeline, outcome) &&
+        !lead_pipeline_takes_proposals(in_force) &&
         !digest_equal(&in_force->revision, &pipeline->revision)) {
         (void)lead_refuse(outcome, OWNED_PIPELINE, name, "it has no vote on \"changes\"");
     }

@@ -11,6 +11,8 @@ struct command_context;
 struct outcome;
 struct pipeline;
 
+/* Can leads propose changes to this pipeline at all? */
+bool lead_pipeline_takes_proposals(const struct pipeline *in_force);
 /* In apply, before anything else is said about the document. True if the command is not delegated.
  * False: the outcome has failed. */
 bool lead_pipeline_check(const struct command_context *context, const struct pipeline *pipeline,

@@ -1,3 +1,5 @@
+#include "promotion/changes/policy_put.h"
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -230,6 +232,24 @@ static void put_document(struct putting *putting, struct bytes document)
     pipeline_release(pipeline);
 }
 
+struct digest policy_put_expect_none(void)
+{
+    struct digest none;
+
+    digest_of(DIGEST_SHA256, BYTES_LITERAL(""), &none);
+    return none;
+}
+
+static bool is_as_expected(const struct putting *putting, const struct digest *expected)
+{
+    const struct digest none = policy_put_expect_none();
+
+    if (putting->before.revision.algorithm == 0 && digest_equal(expected, &none)) {
+        return catalog_level(putting->context->txn) >= LEVEL_12;
+    }
+    return expected->algorithm == 0 || digest_equal(expected, &putting->before.revision);
+}
+
 void apply_pipeline_put(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
@@ -248,7 +268,7 @@ void apply_pipeline_put(const struct command_context *context, struct unpacker *
     if (policy_find(context->txn, putting.name, &putting.before) != OK) {
         putting.before = (struct policy_record){};
     }
-    if (expected.algorithm != 0 && !digest_equal(&expected, &putting.before.revision)) {
+    if (!is_as_expected(&putting, &expected)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,
                            "pipeline %.*s was changed in the meantime: read it again, and apply "
                            "your change to the current version",

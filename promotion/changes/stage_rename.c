@@ -260,6 +260,32 @@ void stage_rename_apply(const struct command_context *context, const struct pipe
     pipeline_release(before);
 }
 
+/* --- trying ----------------------------------------------------------------------------------- */
+
+struct pipeline *stage_rename_undo(struct catalog_txn *txn, struct pipeline *proposed)
+{
+    struct succession succession;
+    struct pipeline *before = NULL;
+
+    if (policy_load(txn, bytes_of_string(proposed->name), &before, NULL) != OK) {
+        return NULL;
+    }
+    succession = find_succession(txn, before, proposed);
+    for (size_t i = 0; i < before->n_stages; i++) {
+        const char *name = before->stages[i].name;
+        const struct stage *namesake = pipeline_stage(proposed, bytes_of_string(name));
+
+        if (!is_renamed(&succession, i)) {
+            continue;
+        }
+        if (namesake != NULL) { /* They swap names, so that no two stages have the same. */
+            proposed->stages[namesake - proposed->stages].name = succession.next[i]->name;
+        }
+        proposed->stages[succession.next[i] - proposed->stages].name = name;
+    }
+    return before;
+}
+
 /* --- warning ---------------------------------------------------------------------------------- */
 
 static bool has_revisions(const struct succession *succession, const struct stage *stage)

@@ -30,6 +30,11 @@ enum error stage_rename_check(struct catalog_txn *txn, const struct pipeline *pi
 void stage_rename_apply(const struct command_context *context, const struct pipeline *pipeline,
                         uint64_t number);
 
+/* For evaluating promotions under a document that is not in force, while the state still has them
+ * and the holds under the earlier names: gives each renamed stage its earlier name back. The names
+ * borrow from the result, which may be NULL. Release it after their last use. */
+struct pipeline *stage_rename_undo(struct catalog_txn *txn, struct pipeline *proposed);
+
 /* Appends a sentence for each thing that would not follow if this document came into force. */
 void stage_rename_warn(struct catalog_txn *txn, const struct pipeline *pipeline, json_t *warnings);
 

@@ -3,10 +3,17 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/plain_text.h"
 #include "node/api/forms/form.h"
+#include "node/api/forms/pipeline_yaml.h"
+#include "node/api/forms/sentence_line.h"
 #include "node/api/forms/yaml_write.h"
+#include "node/api/lint.h"
 #include "node/api/yaml_json.h"
+#include "node/core/yaml_tree.h"
+
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -46,6 +53,38 @@ static void write_and_read(struct bytes input)
     buffer_release(&text);
 }
 
+/* A refusal is about one of the text's lines. libyaml may begin a line after any byte. */
+static void find_line(struct bytes text, const char *sentence)
+{
+    struct yaml_tree tree;
+    struct reason why;
+
+    if (yaml_tree_read(text, &tree, &why) == OK && strncmp(sentence, "line ", 5) != 0) {
+        CHECK(sentence_line(tree.root, sentence) <= text.size + 1);
+    }
+    yaml_tree_release(&tree);
+}
+
+/* As the text in the web UI's editor. A good pipeline that is shown and saved stays the same. */
+static void edit(struct bytes text)
+{
+    json_t *pipeline, *shown, *saved;
+    struct reason why = {""};
+
+    if (pipeline_yaml_read(text, &pipeline, &why) != OK ||
+        lint_pipeline(pipeline, NULL, &why) != OK) {
+        find_line(text, why.text);
+    } else {
+        json_object_del(pipeline, "owner");
+        shown = pipeline_yaml_write(json_member_bytes(pipeline, "pipeline"), pipeline, BYTES_NONE);
+        CHECK(pipeline_yaml_read(json_bytes(shown), &saved, &why) == OK);
+        CHECK(json_equal(pipeline, saved));
+        json_decref(saved);
+        json_decref(shown);
+    }
+    json_decref(pipeline);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct reason why;
@@ -56,6 +95,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buffer_init(&text, size + 1);
     buffer_append(&text, bytes_of(data, size));
     plain_text_decode(&text);
+    edit(buffer_view(&text));
     if (yaml_to_json(buffer_view(&text), &value, &why) == OK) {
         CHECK(value != NULL);
         translate(value);

@@ -99,3 +99,40 @@ enum error zone_rules_add(json_t *document, unsigned level, struct reason *why)
     }
     return error;
 }
+
+static void warn_of_gates(const json_t *stage, const json_t *gates, json_t *warnings)
+{
+    const json_t *gate;
+    size_t i;
+
+    json_array_foreach(gates, i, gate)
+    {
+        const char *name = json_member_string(gate, "tz");
+        const char *stated = json_member_string(gate, "tzRule");
+        char rule[TIME_ZONE_RULE_MAX + 1];
+        struct time_zone zone;
+
+        if (name != NULL && stated != NULL && find_zone(name, rule, &zone, NULL) == OK &&
+            strcmp(rule, stated) != 0) {
+            json_array_append_new(
+                warnings,
+                json_sprintf("stage " BYTES_FMT ", gate " BYTES_FMT
+                             ": %s is not the current rule of %s: remove it to use that "
+                             "time zone",
+                             BYTES_ARG(json_member_bytes(stage, "name")),
+                             BYTES_ARG(json_member_bytes(gate, "id")), field_name("tzRule"), name));
+        }
+        warn_of_gates(stage, json_object_get(gate, "gates"), warnings);
+    }
+}
+
+void zone_rules_warn(const json_t *document, json_t *warnings)
+{
+    const json_t *stage;
+    size_t i;
+
+    json_array_foreach(json_object_get(document, "stages"), i, stage)
+    {
+        warn_of_gates(stage, json_object_get(stage, "gates"), warnings);
+    }
+}

@@ -10,5 +10,8 @@
  * pipeline_parse() reports malformed parts later. ERROR_INVALID with a sentence: this machine does
  * not know the time zone. */
 enum error zone_rules_add(json_t *document, unsigned level, struct reason *why);
+/* Appends a sentence for each gate whose "tzRule" is not that of its "tz" on this machine. The rule
+ * decides, so somebody who changes only the time zone in an export changes nothing. */
+void zone_rules_warn(const json_t *document, json_t *warnings);
 
 #endif

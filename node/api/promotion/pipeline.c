@@ -4,14 +4,13 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/text/field_name.h"
 #include "base/text/name.h"
 #include "node/api/forms/form.h"
-#include "node/api/forms/pipeline_yaml.h"
-#include "node/api/forms/zone_rules.h"
 #include "node/api/operation.h"
 #include "node/api/owned.h"
-#include "node/api/promotion/excerpts.h"
+#include "node/api/promotion/pipeline_body.h"
+#include "node/api/promotion/pipeline_edit.h"
+#include "node/api/promotion/pipeline_trial.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/readable.h"
 #include "node/api/setting.h"
@@ -22,23 +21,14 @@
 #include "promotion/changes/policy_delete.h"
 #include "promotion/changes/policy_warnings.h"
 #include "promotion/changes/vote.h"
-#include "promotion/evaluation/evaluate.h"
 #include "promotion/lifecycle/commands.h"
-#include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/pipelines/policy_load.h"
-#include "promotion/plans/plan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/policy/policy_change.h"
-#include "promotion/record/promotion.h"
 #include "promotion/views/gate_urls.h"
 #include "promotion/views/view.h"
-#include "store/catalog/access/groups.h"
-#include "store/catalog/access/rights.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/rules.h"
-#include "store/catalog/glob_pairs.h"
-#include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -76,10 +66,11 @@ enum error pipeline_list(struct api_call *call)
         json_object_set_new(json_array_get(list, json_array_size(list) - 1), "standing",
                             standing_json(call->exchange, call->txn, policy.name));
         if (bytes_equal(api_query(call, "yaml"), policy.name)) {
-            pipeline_yaml_add(json_array_get(list, json_array_size(list) - 1));
+            pipeline_edit_describe(call, &policy, json_array_get(list, json_array_size(list) - 1));
         }
     }
-    call->answer = json_pack("{s:o, s:b}", "pipelines", list, "is_complete", !viewer.is_cut);
+    call->answer = json_pack("{s:o, s:b, s:b}", "pipelines", list, "is_complete", !viewer.is_cut,
+                             "may_create", pipeline_edit_may_create(call));
     return OK;
 }
 
@@ -156,42 +147,6 @@ enum error pipeline_list_revisions(struct api_call *call)
 
 /* --- PUT /pipelines/{pipeline} --------------------------------------------------------------- */
 
-/* The document in force with its secrets, which the caller owns; NULL: there is none. */
-static json_t *stored_document(struct catalog_txn *txn, struct bytes name)
-{
-    struct policy_record record;
-
-    return pipeline_name_is_valid(name) && policy_find(txn, name, &record) == OK
-               ? view_document(record.document, true)
-               : NULL;
-}
-
-/* Write the body in the words of the log, with whole URLs and the rules of its time zones. */
-static enum error write_document(const struct api_call *call, struct buffer *out)
-{
-    json_t *copy = json_deep_copy(call->body), *stored = stored_document(call->txn, call->name),
-           *document;
-    struct reason *why = call->why;
-    enum error error;
-
-    json_object_del(copy, "owner"); /* It is stored beside the document. */
-    error = form_read(form_kind_find("pipeline"), copy, &document, why);
-    json_decref(copy);
-    error = error != OK ? error : form_check_gate_types(form_kind_find("pipeline"), document, why);
-    error = error != OK ? error : zone_rules_add(document, catalog_level(call->txn), why);
-    error = error != OK ? error : gate_urls_reveal(document, stored, why);
-    json_decref(stored);
-    if (error == OK) {
-        json_write(out, document);
-        if (out->size > PIPELINE_SIZE_MAX) {
-            error = fail(why, ERROR_TOO_LARGE, "the document is longer than %u bytes",
-                         PIPELINE_SIZE_MAX);
-        }
-    }
-    json_decref(document);
-    return error;
-}
-
 /* If-Match: a revision, with or without quotes. */
 static enum error read_condition(struct api_call *call, struct digest *expected)
 {
@@ -209,44 +164,12 @@ static enum error read_condition(struct api_call *call, struct digest *expected)
                       "If-Match must be the pipeline's revision, from its ETag");
 }
 
-/* Evaluate an open promotion with both the current and the proposed document. */
-static json_t *trial_json(struct api_call *call, const struct pipeline *pipeline, struct bytes id,
-                          struct promotion *promotion)
-{
-    struct evaluation now, then = {.result = EVALUATION_BLOCKED, .code = "PLAN_IMPOSSIBLE"};
-    uint64_t now_ms = agreed_time_ms(call->worker);
-    struct reason why = {""};
-
-    evaluate_stored(call->txn, promotion, now_ms, &now);
-    if (plan_again(call->txn, pipeline, promotion, &why) == OK) {
-        evaluate_planned(call->txn, pipeline, promotion, now_ms, &then);
-    }
-    return json_pack("{s:o, s:o, s:s, s:s, s:s}", "id", json_of_text(id), "to",
-                     json_of_text(promotion->to), "now", view_evaluation_result(&now), "then",
-                     view_evaluation_result(&then), "code", then.code);
-}
-
 /* The effect that the document would have now. */
-static json_t *dry_run_json(struct api_call *call, const struct pipeline *pipeline,
-                            struct bytes document)
+static json_t *dry_run_json(struct api_call *call, struct pipeline *pipeline, struct bytes document)
 {
-    json_t *open = json_array();
-    struct promotion promotion;
-    struct bytes id;
-
-    OPEN_PROMOTION_FOR_EACH (id, call->txn) {
-        if (promotion_load(call->txn, id, &promotion) != OK) {
-            continue;
-        }
-        if (bytes_equal_string(promotion.pipeline, pipeline->name) &&
-            promotion_is_visible(call->exchange, call->txn, &promotion)) {
-            json_array_append_new(open, trial_json(call, pipeline, id, &promotion));
-        }
-        promotion_destroy(&promotion);
-    }
     return json_pack("{s:b, s:o, s:o, s:o*}", "dry_run", 1, "revision",
-                     json_of_digest(&pipeline->revision), "open", open, "warnings",
-                     policy_warnings_of_document(call->txn, call->name, document));
+                     json_of_digest(&pipeline->revision), "open", pipeline_trial(call, pipeline),
+                     "warnings", policy_warnings_of_document(call->txn, call->name, document));
 }
 
 static bool is_dry_run(const struct api_call *call)
@@ -266,67 +189,14 @@ enum error pipeline_check_name(struct api_call *call)
                       PIPELINE_NAME_MAX);
 }
 
-static bool has_receipts(struct catalog_txn *txn, struct bytes name, struct bytes repository)
-{
-    struct write_rule rule;
-
-    catalog_write_rule(txn, repository, &rule);
-    return bytes_equal(rule.pipeline, name);
-}
-
-/* The refusal of an overlap names the other pipeline and its stage. So a lead who reaches beyond
- * the owner is only told that. Returns error otherwise. */
-static enum error hide_overlap(struct api_call *call, const struct pipeline *pipeline,
-                               enum error error)
-{
-    struct bytes owner = catalog_owner(call->txn, OWNED_PIPELINE, call->name);
-
-    if (owner.size == 0 || subject_rights(call->txn, call->actor, BYTES_NONE).is_administrator) {
-        return error;
-    }
-    for (size_t i = 0; i < pipeline->n_stages; i++) {
-        const struct stage *stage = &pipeline->stages[i];
-
-        if (!repository_glob_covers(owner, stage->repos.text) ||
-            (stage->receipts.size > 0 && !repository_glob_covers(owner, stage->receipts) &&
-             !has_receipts(call->txn, call->name, stage->receipts))) {
-            return fail(call->why, ERROR_DENIED,
-                        "stage %s reaches beyond the pipeline's owner " BYTES_FMT
-                        ": keep it within that pattern, or ask an administrator",
-                        stage->name, BYTES_ARG(owner));
-        }
-    }
-    return error;
-}
-
-/* The caller releases *out, also after an error. */
-static enum error check_document(struct api_call *call, struct bytes text, struct pipeline **out)
-{
-    enum error error =
-        pipeline_parse_at(catalog_level(call->txn), text, call->name, out, call->why);
-
-    if (error != OK) {
-        return error;
-    }
-    error = policy_check(call->txn, *out, call->why);
-    return error != OK ? hide_overlap(call, *out, error) : pipeline_check_keys(*out, call->why);
-}
-
 /* Checks everything that needs no log entry, so that a bad document does not cost one. */
 enum error pipeline_put(struct api_call *call)
 {
     struct pipeline *pipeline = NULL;
     struct digest expected = {};
     struct buffer text;
-    field_spelling previous;
-    enum error error;
+    enum error error = pipeline_body_check(call, &text, &pipeline);
 
-    buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);
-    previous = field_spelling_use(form_pipeline_spelling);
-    error = write_document(call, &text);
-    error = error != OK ? error : pipeline_check_name(call);
-    error = error != OK ? error : check_document(call, buffer_view(&text), &pipeline);
-    field_spelling_use(previous);
     if (error == OK && call->exchange != NULL) {
         error = read_condition(call, &expected);
     }
@@ -335,9 +205,6 @@ enum error pipeline_put(struct api_call *call)
     } else if (error == OK) {
         command_pipeline_put(call->command, call->id, call->actor, call->name, buffer_view(&text),
                              &expected);
-    }
-    if (error == OK && is_dry_run(call)) {
-        excerpts_prepare_trial(call, pipeline);
     }
     pipeline_release(pipeline);
     buffer_release(&text);
@@ -411,7 +278,7 @@ static json_t *pipeline_find(struct catalog_txn *txn, struct bytes name)
 
 static void pipeline_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
 {
-    json_t *stored = stored_document(txn, name);
+    json_t *stored = pipeline_body_stored(txn, name);
 
     gate_urls_hide(object, stored);
     json_decref(stored);

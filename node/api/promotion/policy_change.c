@@ -11,6 +11,7 @@
 #include "node/access/owner_rights.h"
 #include "node/api/content/gc.h"
 #include "node/api/forms/pipeline_yaml.h"
+#include "node/api/forms/yaml_write.h"
 #include "node/api/operation.h"
 #include "node/api/read.h"
 #include "node/api/readable.h"
@@ -209,6 +210,28 @@ static void add_import(const struct showing *showing, const struct waiting_chang
     json_object_set_new(object, "after", view);
 }
 
+/* change: from change_json(). */
+static json_t *document_yaml(const struct showing *showing, const json_t *change)
+{
+    return pipeline_yaml_write(showing->name, json_object_get(change, "document"),
+                               catalog_owner(showing->txn, OWNED_PIPELINE, showing->name));
+}
+
+/* A setting that does not exist has no lines. */
+static json_t *setting_yaml(const json_t *setting)
+{
+    struct buffer text;
+    json_t *yaml;
+
+    buffer_init(&text, SIZE_MAX / 8); /* The size of a command is already limited. */
+    if (json_object_size(setting) > 0) {
+        yaml_write(&text, setting);
+    }
+    yaml = json_of_text(buffer_view(&text));
+    buffer_release(&text);
+    return yaml;
+}
+
 /* The document stays as it is. */
 static json_t *pending_change_json(const struct showing *showing,
                                    const struct waiting_change *pending)
@@ -234,6 +257,11 @@ static json_t *pending_change_json(const struct showing *showing,
     } else {
         add_retention(showing->txn, pending, object);
     }
+    json_object_set_new(object, "before_yaml",
+                        pending->kind == COMMAND_PIPELINE_DELETE
+                            ? document_yaml(showing, object)
+                            : setting_yaml(json_object_get(object, "before")));
+    json_object_set_new(object, "after_yaml", setting_yaml(json_object_get(object, "after")));
     return object;
 }
 
@@ -275,7 +303,7 @@ static json_t *find_change(const struct showing *showing, const struct digest *r
             exception_warn_of_document(txn, showing->in_force, change.document, showing->now_ms,
                                        object);
         }
-        pipeline_yaml_add(object);
+        json_object_set_new(object, "yaml", document_yaml(showing, object));
     } else {
         object = find_pending(showing, revision);
     }
