@@ -4194,6 +4194,32 @@ paths:
                 properties:
                   pipelines: {type: array, items: {$ref: '#/components/schemas/Pipeline'}}
                   is_complete: {type: boolean, description: False if checking your permissions for some patterns would take too long}
+                  may_create: {type: boolean, description: You may create pipelines}
+        default: {$ref: '#/components/responses/Errors'}
+    post:
+      summary: Create or change a pipeline from the text of its file
+      description: >-
+        The text is what `caisson apply` takes, with one pipeline and without `trusted_root_file`. Comments are not
+        stored. A refusal has `detail.line` if it is about a line of the text. The status is 409 if `base` is out of
+        date, or if there is no `base` and the pipeline exists. A dry run also responds with `findings`, `document`,
+        `yaml` and `open`.
+      operationId: savePipelineText
+      tags: [Pipelines]
+      x-caisson-right: owner
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [yaml]
+              properties:
+                yaml: {type: string}
+                name: {type: string, description: The name that the text must have}
+                base: {type: string, description: 'To change a pipeline: its base, from the list of pipelines'}
+      responses:
+        '200': {$ref: '#/components/responses/Object'}
+        '202': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/pipelines/{pipeline}:
     parameters: [{$ref: '#/components/parameters/pipeline'}]
@@ -4215,7 +4241,7 @@ paths:
       x-caisson-right: owner
       parameters:
         - {name: If-Match, in: header, schema: {type: string}, description: The revision to replace}
-        - {name: dry_run, in: query, schema: {type: string}, description: "Only check the document, and return its effect on open promotions"}
+        - {name: dry_run, in: query, schema: {type: string}, description: "Only check the document, and return its effect on promotions as `open`, a list of PromotionTrial"}
       requestBody:
         required: true
         content: {application/json: {schema: {type: object}}}
@@ -4292,6 +4318,8 @@ paths:
                   warnings: {type: array, items: {type: string}, description: 'How many images would lose their receipts; missing if none would'}
                   before: {type: object, description: 'With subject: the setting now; empty if there is none'}
                   after: {type: object, description: 'With subject: the new setting, empty for a deletion; or from and tags of an import, with tags null if they or their attachments have changed since'}
+                  before_yaml: {type: string, description: 'With subject: before as YAML; empty if there is none'}
+                  after_yaml: {type: string, description: 'With subject: after as YAML; empty for a deletion'}
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Approve or reject a pending change
@@ -6545,6 +6573,32 @@ components:
         moves: {type: object, description: 'Only for a change of a node: the copies and bytes that would move, as in its response'}
         withdraws_receipts: {type: boolean, description: 'Only if images would lose the receipts of their stage'}
         waits: {type: object, description: "The request would only wait for a pipeline's vote, and this is its 202 response. For /config, the changes field lists all changes that would wait, each with what and pipeline"}
+        findings:
+          type: array
+          description: "Only for a pipeline's text: the warnings of the lint"
+          items:
+            type: object
+            required: [message]
+            properties:
+              message: {type: string}
+              line: {type: integer, description: From 1. Missing if the finding is about no line}
+        document: {type: object, description: "Only for a pipeline's text: the document that would be stored, with hidden URLs"}
+        yaml: {type: string, description: "Only for a pipeline's text: that document as caisson pipeline show would print it"}
+        open: {type: array, items: {$ref: '#/components/schemas/PromotionTrial'}, description: "Only for a pipeline's text: its open promotions"}
+    PromotionTrial:
+      type: object
+      description: An open promotion under the current and the proposed document of its pipeline
+      required: [id, to, now, then, code]
+      properties:
+        id: {type: string}
+        to: {type: string}
+        image: {type: string, description: The repository and the first tag of its first image}
+        images: {type: integer, description: How many images it has}
+        now: {type: string, description: Its state}
+        then: {type: string, description: Its state after the change}
+        code: {type: string, description: 'What would hold it; empty if nothing would'}
+        gate: {type: string, description: The id of the gate that has this code}
+        lost_approvals: {type: integer, description: How many approvals would no longer count}
     Size: {oneOf: [{type: integer, minimum: 0}, {type: string}], description: 'Bytes, or a text such as 500GB or 2GiB'}
     PastTime: {type: string, description: "An RFC 3339 time, or a duration such as 2h that means that long ago"}
     NextPage: {type: string, nullable: true, description: Pass this value as the last parameter to get the next page. Null on the last page}
@@ -7357,6 +7411,9 @@ components:
           properties:
             forwardOnly: {type: boolean, default: true, description: 'A repeated request undoes no release and no rollback. With false, the check history only warns'}
         yaml: {type: string, description: The document as caisson pipeline show prints it. Present only if it was requested}
+        base: {type: string, description: 'With yaml: stands for the document, the owner and the document that waits for a vote'}
+        may_change: {type: boolean, description: 'With yaml: you may save or propose a new document'}
+        why_not: {type: string, description: 'With yaml: why you may not, although you lead its team'}
         change_waits: {type: boolean, description: A change of it waits for approval}
         standing:
           type: object

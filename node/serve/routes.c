@@ -38,6 +38,7 @@
 #include "node/api/lists/lists.h"
 #include "node/api/mirrors/mirrors.h"
 #include "node/api/openapi.h"
+#include "node/api/promotion/pipeline_edit.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/remotes/remotes.h"
 #include "node/api/renames/renames.h"
@@ -70,6 +71,7 @@
     routes_manifests, \
     routes_blobs, \
     routes_promotion, \
+    routes_pipeline_edit, \
     routes_lists, \
     routes_event_log, \
     routes_webhooks, \

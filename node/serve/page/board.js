@@ -4,7 +4,7 @@
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
 import {firstReason, historyWarning, nameOfItem} from './changes.js';
-import {copyable, filterField} from './controls.js';
+import {filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, count, moment} from './formats.js';
 import {stageDemands, stagesOf} from './gates.js';
@@ -17,7 +17,6 @@ import {diffLink} from './stage_diff.js';
 import {drawStageImages, loadStageImages} from './stage_images.js';
 import {channelLabels, currentRelease, otherReleases, tagLabel, tagToPromote, versionLines,
     versionName} from './versions.js';
-import {me} from './visit.js';
 import {isWithdrawal, promotionNames} from './withdrawals.js';
 
 const TASKS_SHOWN = 50;
@@ -36,27 +35,29 @@ export const board = {
             statistics: () => loadStatistics(place, 'pipeline', name)
         })[currentTab(place, BOARD_TABS)]?.();
         /* Side by side with the list, where the address has the name. */
-        const [{pipelines}, asked] = await Promise.all([get('pipelines'),
+        const [{pipelines, may_create: mayCreate}, asked] = await Promise.all([get('pipelines'),
             place.rest ? optional(ask(place.rest)) : null]);
         const named = pipelines.find((one) => one.name === place.rest), found = named ?? pipelines[0];
         const names = pipelines.map((one) => one.name);
 
         if (!named && pipelines.length > 1) {
-            return {names, overview: await loadOverview(pipelines, place.query)};
+            return {names, mayCreate, overview: await loadOverview(pipelines, place.query)};
         }
-        return {names, found, shown: found && ((named && asked) || await ask(found.name))};
+        return {names, mayCreate, found, shown: found && ((named && asked) || await ask(found.name))};
     },
-    draw({names, overview, found, shown}, place) {
+    draw({names, mayCreate, overview, found, shown}, place) {
+        const create = mayCreate && h('a', {class: 'button', href: address('edit')}, 'New pipeline');
+
         if (overview) {
-            return [heading('Releases'), pipelineChoices(names, null, place), drawOverview(overview, place)];
+            return [heading('Releases', create), pipelineChoices(names, null, place), drawOverview(overview, place)];
         }
         if (!found) {
-            return [heading('Releases'), noPipeline()];
+            return [heading('Releases'), noPipeline(mayCreate)];
         }
         const {name, document: rules, change_waits: changeWaits} = found, tab = currentTab(place, BOARD_TABS);
 
         return [
-            heading(`Releases of ${name}`, link(address('pipeline', name), `Rules of ${name}`)),
+            heading(`Releases of ${name}`, link(address('pipeline', name), `Rules of ${name}`), create),
             names.length > 1 && pipelineChoices(names, name, place),
             tabs(place, BOARD_TABS),
             changeWaits && waitingChange(name),
@@ -81,25 +82,15 @@ export function waitingChange(name) {
         link(address('pipeline', name), `A change to the rules of ${name} is waiting for approval`));
 }
 
-const FIRST_PIPELINE = `kind: pipeline
-name: shop
-stages:
-- {name: dev, repositories: dev/shop/*}
-- name: prod
-  repositories: prod/shop/*
-  gates:
-  - {id: review, type: approvals, rules: [{users: [alice, bob], min: 1}]}`;
-
-function noPipeline() {
-    if (!me.administrator) {
+function noPipeline(mayCreate) {
+    if (!mayCreate) {
         return empty('There is no pipeline for your repositories',
             h('p', {}, 'An administrator can create one. You can push and pull without a pipeline. See ',
                 link('#/images', 'Images'), '.'));
     }
-    return empty('There is no pipeline yet',
-        h('p', {}, 'A pipeline moves images from stage to stage, through gates. To begin, save this as ',
-            code('shop.yaml'), ', replace the names with your own, and apply it:'),
-        h('pre', {}, FIRST_PIPELINE), copyable('caisson apply -f shop.yaml'),
+    return empty('There is no pipeline yet', h('p', {}, 'A pipeline moves images from stage to stage, through gates.'),
+        h('p', {class: 'actions'},
+            h('a', {class: 'button main', href: address('edit')}, 'Start with dev, test and prod')),
         h('p', {class: 'after'}, 'You can push and pull without a pipeline. See ', link('#/images', 'Images'), '.'));
 }
 

@@ -46,20 +46,29 @@ export async function loadGraph(name, q) {
  * @param {import('./addresses.js').Place} place
  */
 export function drawGraph(rules, graph, place) {
-    const branches = (from) => {
-        const next = stagesOf(rules).filter((one) => (sourcesOf(one)[0] ?? null) === from);
-
-        return next.length > 0 && h('ul', {'aria-label': from ? `After ${from}` : 'Stages'}, next.map((one) =>
-            h('li', {}, from && gatesBefore(one, graph.open.filter(({to}) => to === one.name)),
-                stageCard(rules.pipeline, one, graph), branches(one.name))));
-    };
-
     return section('Stages and gates', filterField(place, 'Filter by name'),
-        h('div', {class: 'graph'}, branches(null)),
+        stageTree(rules, (one) => stageCard(rules.pipeline, one, graph), graph.open),
         graph.hasMoreImages && h('p', {class: 'after soft'},
             'Not all services are shown. Use the filter to find the others.'),
         graph.hasMorePromotions && h('p', {class: 'after soft'},
             `Gates show only the newest ${GRAPH_PROMOTIONS} open promotions.`));
+}
+
+/**
+ * @param {{stages: any[]}} rules a pipeline's document, which need not be stored
+ * @param {(stage: any) => any} drawStage
+ * @param {any[]} [open] the promotions to show at their gates
+ */
+export function stageTree(rules, drawStage, open = []) {
+    const branches = (from) => {
+        const next = stagesOf(rules).filter((one) => (sourcesOf(one)[0] ?? null) === from);
+
+        return next.length > 0 && h('ul', {'aria-label': from ? `After ${from}` : 'Stages'}, next.map((one) =>
+            h('li', {}, from && gatesBefore(one, open.filter(({to}) => to === one.name)),
+                drawStage(one), branches(one.name))));
+    };
+
+    return h('div', {class: 'graph'}, branches(null));
 }
 
 function stageCard(pipelineName, rules, {stages, rows}) {

@@ -9,6 +9,7 @@ import {deleted} from './deleted.js';
 import {image} from './image.js';
 import {account, people, person} from './people.js';
 import {pipeline} from './pipeline.js';
+import {pipelineEditor} from './pipeline_editor.js';
 import {promotion} from './promotion.js';
 import {images} from './repositories.js';
 import {repository} from './repository.js';
@@ -37,6 +38,7 @@ import {usage} from './usage.js';
 export const VIEWS = {
     board,
     pipeline,
+    edit: pipelineEditor,
     promotion,
     ask,
     rollback,

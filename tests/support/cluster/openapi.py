@@ -26,6 +26,7 @@ RULE = {"retention": "builds", "repositories": ["nowhere/**"], "tags": ["pr-*"],
 BUCKET = {"url": "s3://images/x", "endpoint": "http://127.0.0.1:1", "region": "x", "redirect_networks": ["10.0.0.0/8"]}
 GOOD = {
     "putBucket": BUCKET,
+    "savePipelineText": {"yaml": "{kind: pipeline, name: text, stages: [{name: dev, repositories: text/*}]}"},
     "adoptLayer": {"repository": "dev/a", "digest": DIGEST, "size": 100000},
     "testBucket": BUCKET,
     "verifyBucket": {"bucket": BUCKET},

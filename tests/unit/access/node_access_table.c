@@ -92,6 +92,7 @@ static const struct expected {
     {GET, "/mirror/{remote}/v2/{name}/blobs/{digest}", ACCESS_PULL},
     /* Promotions: the handlers ask for rights on the repositories that are meant. */
     {GET, "/api/v1/pipelines", ACCESS_LOGIN},
+    {POST, "/api/v1/pipelines", ACCESS_OWNER},
     {GET, "/api/v1/pipelines/{pipeline}", ACCESS_LOGIN},
     {PUT | DELETE, "/api/v1/pipelines/{pipeline}", ACCESS_OWNER},
     {GET, "/api/v1/pipelines/{pipeline}/revisions", ACCESS_LOGIN},
