@@ -11,6 +11,7 @@ import {image} from './image.js';
 import {people} from './people.js';
 import {person} from './person.js';
 import {pipeline} from './pipeline.js';
+import {pipelineEditor} from './pipeline_editor.js';
 import {promotion} from './promotion.js';
 import {images} from './repositories.js';
 import {repository} from './repository.js';
@@ -41,6 +42,7 @@ import {usage} from './usage.js';
 export const VIEWS = {
     board,
     pipeline,
+    edit: pipelineEditor,
     promotion,
     ask,
     rollback,
