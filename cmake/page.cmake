@@ -16,7 +16,8 @@ string(REPLACE "</head>" "<style>${style}</style>\n</head>" page "${page}")
 # The scripts are modules, so that tools can check them. Joined, they share one scope: their
 # top-level names must be unique, and need no import or export.
 set(script "")
-string(REGEX MATCHALL "[a-z_]+\\.js" names "${page}")
+string(REGEX MATCHALL "src=\"[a-z_]+\\.js" names "${page}")
+list(TRANSFORM names REPLACE "src=\"" "")
 foreach(name IN LISTS names)
     file(READ ${FOLDER}/${name} text)
     string(APPEND script "${text}")
