@@ -45,9 +45,9 @@ if(CAISSON_SANITIZE)
     list(FILTER seldom_run EXCLUDE REGEX "/(tar|yaml_json)\\.c$") # Fuzzed.
     set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O0)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    # Commands spend their time in libraries and on the network, and this shortens the build. It must apply to a whole
-    # library, because gcc refuses precompiled headers of another level.
-    target_compile_options(caisson_cli PRIVATE -O1)
+    # Commands spend their time in libraries and on the network, and this keeps the static program small. It must apply
+    # to a whole library, because gcc refuses precompiled headers of another level.
+    target_compile_options(caisson_cli PRIVATE -Os)
 endif()
 
 # Reading the same system headers for each file would take a sixth of the build. This hides missing includes, so the
