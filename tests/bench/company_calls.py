@@ -350,6 +350,9 @@ def promotions():
               lambda site, names: push_trial(site, names, "moved/{pipeline}"),
               Step("importIntoStage", {"from": "moved/{pipeline}", "repository": "prod/{pipeline}/moved"}),
               Step("deletePipeline"), **trial),
+        Story(Step("savePipelineText", {"yaml": "kind: pipeline\nname: {pipeline}\nstages:\n"
+                                                "- name: dev\n  repositories: dev/{pipeline}/*\n"}),
+              Step("deletePipeline", note="after the editor"), **trial),
         Story(Step("putPipeline", document(hook), note="with a webhook gate"), push_trial, ask("with a webhook gate"),
               callback, Step("answerGate", who="visitor"), Step("deletePipeline", note="with a webhook gate"), **trial),
         Story(Step("putPipeline", document(people, **guarded), note="with guarded changes"),

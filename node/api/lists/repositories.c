@@ -47,7 +47,7 @@ struct listing {
     struct exchange *exchange;
     struct catalog_txn *txn;
     const struct stage *stage; /* Only its repositories; NULL: all. */
-    struct pipeline *pipeline; /* That of the stage. */
+    struct pipeline *pipeline; /* The stage belongs to it. */
     struct pipeline *latest;   /* For repository_stage(). */
     struct bytes glob, without;
     struct bytes kind;   /* Empty: all. */
