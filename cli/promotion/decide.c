@@ -167,6 +167,10 @@ static int send_decision(const struct cli_client *client, const struct cli_call 
     if (code == CLI_OK && (cli_wants_data() || cli_is_quiet())) {
         cli_promotion_print(promotion);
     } else if (code == CLI_OK && !(is_repeat && cli_is_brief())) {
+        if (!is_repeat && !cli_promotion_is_closed(promotion)) {
+            /* Alone, the state of a blocked promotion would read like a refusal. */
+            cli_line("%s", decision->done != NULL ? decision->done : "your override was recorded");
+        }
         print_state(id, promotion);
     }
     if (code == CLI_OK) {

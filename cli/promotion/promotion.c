@@ -408,7 +408,9 @@ static void print_in_full(const json_t *promotion, bool is_by_service)
 
 void cli_promotion_print(const json_t *promotion)
 {
-    print_in_full(promotion, false);
+    /* The sentence of a gate has room for only some of its failures. */
+    print_in_full(promotion, cli_plan_is_set(promotion) && !is_rollback(promotion) &&
+                                 json_object_get(promotion, "failed_images") != NULL);
 }
 
 /* Gates that pass are left out, except for scans, whose sentence names the exceptions that were

@@ -256,12 +256,21 @@ static void report_repeat(const json_t *promotion, const char *key)
 static void report_response(const json_t *promotion, const char *key, uint64_t wait_ms)
 {
     const json_t *identical = json_object_get(promotion, "identical");
+    const json_t *sets = json_object_get(promotion, "open_sets");
 
     report_repeat(promotion, key);
     if (identical != NULL) {
-        cli_note("an identical promotion is already open: %s, requested by %s. To cancel one "
-                 "of them, use `caisson promotion cancel`",
-                 cli_text(identical, "id"), cli_text(identical, "requester"));
+        cli_note("an identical promotion is already open: %s, requested by %s%s",
+                 cli_text(identical, "id"), cli_text(identical, "requester"),
+                 json_is_true(json_object_get(promotion, "dry_run"))
+                     ? ""
+                     : ". To cancel one of them, use `caisson promotion cancel`");
+    }
+    for (size_t i = 0; i < json_array_size(sets); i++) {
+        if (json_is_true(json_object_get(json_array_get(sets, i), "is_superseded"))) {
+            cli_note("this would supersede the whole promotion %s, which also has other services",
+                     cli_text(json_array_get(sets, i), "id"));
+        }
     }
     /* A log shows no progress, and the promotion can still commit after its job is cancelled. */
     if (wait_ms > 0 && isatty(STDERR_FILENO) != 1 && cli_is_id(cli_text(promotion, "id")) &&

@@ -204,6 +204,23 @@ static void state_and_waits_cell(struct cli_table *table, const json_t *promotio
                    waits, waits[0] != '\0' ? ")" : "");
 }
 
+/* The row of a set names only its first image, which need not be the one that fails. */
+static void print_failed_images(const json_t *promotion)
+{
+    const json_t *failure;
+    size_t i;
+
+    json_array_foreach(json_object_get(promotion, "failed_images"), i, failure)
+    {
+        if (i == 0) {
+            printf("\n");
+            cli_line("%s is blocked by:", cli_text(promotion, "id"));
+        }
+        cli_line("  %s: %s", cli_text(failure, "image"),
+                 cli_text_or(failure, "detail", cli_text(failure, "short")));
+    }
+}
+
 static void print_list(const json_t *body)
 {
     static const struct cli_column narrow_columns[] = {
@@ -228,6 +245,11 @@ static void print_list(const json_t *body)
 
     cli_ids_shorten(list, "id", CLI_ID_SHORT);
     cli_limited_list(cli_promotion_is_narrow() ? narrow_columns : columns, list, given.limit);
+    for (size_t i = 0; i < cli_limit_rows(list, given.limit) && !cli_is_quiet(); i++) {
+        if (cli_plan_is_set(json_array_get(list, i))) {
+            print_failed_images(json_array_get(list, i));
+        }
+    }
 }
 
 /* Check that the pipeline exists: an empty list would look like good news. */

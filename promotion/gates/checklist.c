@@ -1,3 +1,5 @@
+#include "promotion/gates/checklist.h"
+
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -138,6 +140,19 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     gate_say(out, MESSAGE(SAY_ANSWERED));
     list_failures(input, &(struct failure_visitor){failures_keep_first, out});
+}
+
+void checklist_list_questions(const struct gate *gate, json_t *list)
+{
+    const struct checklist_settings *settings = gate->settings;
+
+    for (size_t i = 0; i < gate->n_parts; i++) {
+        checklist_list_questions(&gate->parts[i], list);
+    }
+    for (size_t i = 0; gate->kind == &gate_kind_checklist && i < settings->n; i++) {
+        json_array_append_new(list, json_pack("{s:s, s:s*}", "id", settings->questions[i].id,
+                                              "text", settings->questions[i].text));
+    }
 }
 
 static const char *const members[] = {"questions", NULL};

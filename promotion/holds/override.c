@@ -125,8 +125,8 @@ static const struct gate *find_gate(const struct stage *stage, struct bytes id)
 /* The audit trail keeps these sentences, and those of override_check():
  * docs/decisions/0009-levels.md.
  */
-static enum error check_gates(struct catalog_txn *txn, const struct stage *stage,
-                              struct bytes gates, struct reason *why)
+enum error override_check_gates(struct catalog_txn *txn, const struct stage *stage,
+                                struct bytes gates, struct reason *why)
 {
     struct bytes id;
 
@@ -331,7 +331,7 @@ static void give(const struct command_context *context, struct promotion *promot
                          (ttl_ms == 0 || ttl_ms > stage->override_ms ? stage->override_ms : ttl_ms);
     error = override_check(context->txn, stage, promotion, context->actor, &why);
     if (error == OK) {
-        error = check_gates(context->txn, stage, override->gates, &why);
+        error = override_check_gates(context->txn, stage, override->gates, &why);
     }
     if (error == OK && request->is_for_freezes) {
         error = find_freezes(context, stage, promotion, request, &why);

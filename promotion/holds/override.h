@@ -42,6 +42,11 @@ enum error override_check(struct catalog_txn *txn, const struct stage *stage,
                           const struct promotion *promotion, struct bytes actor,
                           struct reason *why);
 
+/* Check that people can override these gates, whose ids are joined by commas. ERROR_NOT_ELIGIBLE
+ * with a sentence. */
+enum error override_check_gates(struct catalog_txn *txn, const struct stage *stage,
+                                struct bytes gates, struct reason *why);
+
 /* gates: ids joined by commas. ttl_ms 0: as long as the stage allows. The result is a
  * promotion_result. Its status is ERROR_NOT_ELIGIBLE if the actor may not override. */
 void command_promotion_override(struct buffer *out, const struct command_id *id, struct bytes actor,

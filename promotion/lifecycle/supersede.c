@@ -194,6 +194,32 @@ bool supersede_spares(struct catalog_txn *txn, const struct stage *stage,
     return is_spared;
 }
 
+static bool compete(const struct promotion *a, const struct promotion *b)
+{
+    for (size_t i = 0; i < a->n_items; i++) {
+        for (size_t k = 0; k < b->n_items; k++) {
+            if (items_compete(&a->items[i], &b->items[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool supersede_foresee(struct catalog_txn *txn, const struct stage *stage,
+                       const struct promotion *request, const struct promotion *waiting)
+{
+    const bool keeps_order = stage_keeps_order(txn, stage);
+
+    if (stage->supersede == SUPERSEDE_PENDING && is_rival(request, waiting)) {
+        return !keeps_order || !follows(txn, stage, waiting, request);
+    }
+    /* Where the order is kept, it is the check "history" that ends the waiting one. Without
+     * forward_only, that check only warns. */
+    return compete(request, waiting) && !supersede_spares(txn, stage, request, waiting) &&
+           (!keeps_order || stage_is_forward_only(txn, stage));
+}
+
 /* An old job or a hotfix neither ends a later release nor keeps it from being requested. */
 static void drop_spared(struct catalog_txn *txn, const struct stage *stage,
                         const struct promotion *promotion, struct rivals *candidates)

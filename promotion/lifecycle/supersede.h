@@ -40,5 +40,8 @@ void supersede_older_at_level_8(const struct command_context *context,
  * tag? */
 bool supersede_spares(struct catalog_txn *txn, const struct stage *stage,
                       const struct promotion *commit, const struct promotion *waiting);
+/* For a preview: would a manual request end the waiting promotion, at once or by its commit? */
+bool supersede_foresee(struct catalog_txn *txn, const struct stage *stage,
+                       const struct promotion *request, const struct promotion *waiting);
 
 #endif

@@ -1,7 +1,9 @@
 #include "promotion/views/image_failures.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/json.h"
+#include "promotion/gates/brief.h"
 #include "promotion/gates/failures.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kind.h"
@@ -10,6 +12,8 @@
 
 #include <stdio.h>
 #include <string.h>
+
+constexpr size_t LABEL_DIGEST_SIZE = sizeof "sha256:" - 1 + 12;
 
 struct listing {
     const struct promotion *promotion;
@@ -34,17 +38,38 @@ static json_t *detail_of(const struct promotion_item *item, const struct gate_ou
     return json_of_text(bytes_of_string(text));
 }
 
+json_t *image_label_json(const struct promotion_item *item)
+{
+    struct bytes name = item->source, tag = gate_item_tag(item);
+    char digest[DIGEST_TEXT_MAX];
+
+    for (ptrdiff_t slash; (slash = bytes_find(name, '/')) >= 0;) {
+        name = bytes_slice(name, (size_t)slash + 1, name.size);
+    }
+    digest_format(&item->root, digest);
+    tag = tag.size > 0 ? tag : bytes_slice(bytes_of_string(digest), 0, LABEL_DIGEST_SIZE);
+    return json_sprintf(BYTES_FMT " " BYTES_FMT, BYTES_ARG(name), BYTES_ARG(tag));
+}
+
+json_t *image_failure_json(const struct promotion_item *item, const struct gate_outcome *failure)
+{
+    json_t *view = json_pack("{s:o, s:o, s:o, s:o, s:s, s:o, s:o}", "repo",
+                             json_of_text(item->source), "target", json_of_text(item->target),
+                             "digest", json_of_digest(&item->root), "image", image_label_json(item),
+                             "code", failure->code, "detail", detail_of(item, failure), "fix",
+                             sentence_json(bytes_of_string(failure->next)));
+
+    gate_brief(&(struct gate_input){}, failure, view);
+    return view;
+}
+
 static void add_failure(void *data, const struct gate_outcome *failure)
 {
     const struct listing *listing = data;
-    const struct promotion_item *item = &listing->promotion->items[failure->item_number - 1];
 
     json_array_append_new(
         listing->list,
-        json_pack("{s:o, s:o, s:o, s:s, s:o, s:o}", "repo", json_of_text(item->source), "target",
-                  json_of_text(item->target), "digest", json_of_digest(&item->root), "code",
-                  failure->code, "detail", detail_of(item, failure), "fix",
-                  sentence_json(bytes_of_string(failure->next))));
+        image_failure_json(&listing->promotion->items[failure->item_number - 1], failure));
 }
 
 void image_failures_add(const struct gate_input *input, json_t *view)

@@ -219,7 +219,7 @@ static const struct gate *gate_named(const struct stage *stage, struct bytes id,
     return NULL;
 }
 
-static const struct gate *gate_of(const struct stage *stage, const struct gate_outcome *outcome)
+const struct gate *view_gate_of(const struct stage *stage, const struct gate_outcome *outcome)
 {
     return gate_named(stage, bytes_of_string(outcome->id), bytes_of_string(outcome->type));
 }
@@ -239,7 +239,7 @@ void view_add_briefs(struct catalog_txn *txn, const struct stage *stage,
     for (size_t i = 0; i < evaluation->n_gates && i < json_array_size(gates); i++) {
         const struct gate_outcome *outcome = &evaluation->gates[i];
 
-        input.gate = gate_of(stage, outcome);
+        input.gate = view_gate_of(stage, outcome);
         gate_brief(&input, outcome, json_array_get(gates, i));
         topic_add(outcome, is_deciding(evaluation, outcome), json_array_get(gates, i));
     }
@@ -263,7 +263,7 @@ void view_add_advice(struct catalog_txn *txn, const struct promotion *promotion,
         if (pipeline == NULL && policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
             input.stage = pipeline_stage(pipeline, promotion->to);
         }
-        input.gate = gate_of(input.stage, outcome);
+        input.gate = view_gate_of(input.stage, outcome);
         if (input.gate != NULL && needs_people) {
             approval_advice_add(&input, shows_members, view);
         } else if (input.gate != NULL && gate_is_about_evidence(input.gate)) {
@@ -309,7 +309,7 @@ json_t *view_gates_in_full(struct catalog_txn *txn, const struct promotion *prom
     }
     json_array_foreach(gates, i, view)
     {
-        const struct gate *gate = gate_of(stage, &evaluation->gates[i]);
+        const struct gate *gate = view_gate_of(stage, &evaluation->gates[i]);
 
         if (gate != NULL && !evaluation->gates[i].is_only_failure &&
             json_object_get(view, "fix") != NULL) {

@@ -9,6 +9,8 @@
 
 struct catalog_txn;
 struct evaluation;
+struct gate;
+struct gate_outcome;
 struct hold;
 struct promotion;
 struct stage;
@@ -29,6 +31,8 @@ json_t *view_promotion(struct catalog_txn *txn, const struct promotion *promotio
  *
  * The audit trail stores them. */
 void view_add_leaving(const struct promotion *promotion, json_t *object);
+/* The gate that has decided an outcome. NULL: it is a built-in check, or stage is NULL. */
+const struct gate *view_gate_of(const struct stage *stage, const struct gate_outcome *outcome);
 /* Only the gates: [{"id","type","result","code","detail","fix","ready_at"}]. */
 json_t *view_gates(const struct evaluation *evaluation);
 /* The same for apply: "detail" and "fix" are messages, as message_to_json() writes them. */

@@ -6,6 +6,8 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/access/decision.h"
+#include "node/api/promotion/again.h"
+#include "node/api/promotion/obstacles.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/promotion/you.h"
 #include "node/content/image_version.h"
@@ -13,8 +15,10 @@
 #include "node/http/exchange.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/gates/gate.h"
+#include "promotion/gates/gate_kind.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/record/rejections.h"
 #include "promotion/views/release_effect.h"
 #include "promotion/views/view.h"
 #include "store/catalog/stamps.h"
@@ -27,6 +31,8 @@ constexpr unsigned OPEN_MAX = 2000; /* Number of promotions; older ones are igno
 struct one {
     struct promotion promotion;
     json_t *state; /* The members that evaluate() sets; NULL: not evaluated yet. */
+    json_t *gates; /* Their views, from which obstacles borrows. */
+    struct obstacles obstacles;
 };
 
 struct moving {
@@ -37,7 +43,8 @@ struct moving {
     struct pipeline *target_pipeline; /* release_effect_json() keeps it for its next call. */
     struct one *list;                 /* The latest request first. */
     size_t n, capacity;
-    json_t *by_target; /* {"prod/shop/web": [[promotion, item], ...]}, as indexes. */
+    json_t *by_target;  /* {"prod/shop/web": [[promotion, item], ...]}, as indexes. */
+    json_t *rejections; /* Their views by id, since the images of a set share one. */
 };
 
 /* --- search ----------------------------------------------------------------------------------- */
@@ -90,6 +97,7 @@ struct moving *moving_open(struct exchange *exchange, struct catalog_txn *txn,
     moving->txn = txn;
     moving->pipeline = pipeline;
     moving->by_target = json_object();
+    moving->rejections = json_object();
     exchange_view_access(exchange, txn, &moving->access);
     PROMOTION_FOR_EACH (id, txn, &range) {
         if (moving->n == OPEN_MAX) {
@@ -105,9 +113,12 @@ void moving_close(struct moving *moving)
     for (size_t i = 0; i < moving->n; i++) {
         promotion_destroy(&moving->list[i].promotion);
         json_decref(moving->list[i].state);
+        json_decref(moving->list[i].gates);
+        obstacles_release(&moving->list[i].obstacles);
     }
     pipeline_release(moving->target_pipeline);
     json_decref(moving->by_target);
+    json_decref(moving->rejections);
     free(moving->list);
     free(moving);
 }
@@ -124,21 +135,6 @@ bool moving_leads_to(const struct moving *moving, struct bytes target)
 
 /* --- state ------------------------------------------------------------------------------------ */
 
-/* The first reason, in the gate's short form. */
-static const char *short_of(const struct evaluation *evaluation, const json_t *gates)
-{
-    const char *text = NULL;
-
-    for (size_t i = 0; i < evaluation->n_gates && text == NULL; i++) {
-        const struct gate_outcome *gate = &evaluation->gates[i];
-
-        if (!gate_result_passes(gate->result) && strcmp(gate->code, evaluation->code) == 0) {
-            text = json_member_string(json_array_get(gates, i), "short");
-        }
-    }
-    return text != NULL ? text : "every gate passes";
-}
-
 static void evaluate(struct moving *moving, struct one *one)
 {
     const struct stage *stage = pipeline_stage(moving->pipeline, one->promotion.to);
@@ -148,14 +144,16 @@ static void evaluate(struct moving *moving, struct one *one)
     json_t *document, *gates, *warned = json_array();
 
     evaluate_stored(moving->txn, &one->promotion, now_ms, &evaluation);
-    promotion_you_find(moving->exchange, moving->txn, stage, &one->promotion, &evaluation, &you);
-    gates = view_gates(&evaluation);
+    promotion_you_find(moving->exchange, moving->txn, moving->pipeline, &one->promotion,
+                       &evaluation, &you);
+    gates = one->gates = view_gates(&evaluation);
     view_add_briefs(moving->txn, stage, &one->promotion, now_ms, &evaluation, gates);
-    document = json_pack("{s:o}", "gates", gates);
+    document = json_pack("{s:O}", "gates", gates);
     promotion_hide_texts(moving->exchange, moving->txn, &one->promotion, document);
-    one->state = json_pack("{s:s, s:s, s:b}", "state", view_state(&one->promotion, &evaluation),
-                           "short", short_of(&evaluation, gates), "waits_for_you",
-                           (int)you.is_awaited);
+    obstacles_find(&(struct gate_input){moving->txn, stage, NULL, &one->promotion, now_ms},
+                   &evaluation, &moving->access, gates, &one->obstacles);
+    one->state = json_pack("{s:s, s:b}", "state", view_state(&one->promotion, &evaluation),
+                           "waits_for_you", (int)you.is_awaited);
     for (size_t i = 0; i < evaluation.n_gates; i++) {
         const json_t *gate = json_array_get(gates, i);
 
@@ -216,7 +214,25 @@ static bool leaves_unchanged(struct moving *moving, const struct promotion *prom
     return is_none;
 }
 
-static json_t *promotion_json(struct moving *moving, struct one *one, size_t i)
+/* later: the entries of later requests for the same repository, which may already bring the fix. */
+static void add_fix(struct moving *moving, const struct promotion *promotion,
+                    const struct promotion_item *item, const json_t *later, json_t *value)
+{
+    json_t *fix = again_fix_json(moving->txn, &moving->access,
+                                 pipeline_stage(moving->pipeline, promotion->to), promotion, item);
+    bool is_new = fix != NULL;
+
+    for (size_t i = 0; i < json_array_size(later) && is_new; i++) {
+        is_new = !json_equal(json_object_get(json_array_get(later, i), "digest"),
+                             json_object_get(fix, "digest"));
+    }
+    if (is_new) {
+        json_object_set(value, "fix", fix);
+    }
+    json_decref(fix);
+}
+
+static json_t *promotion_json(struct moving *moving, struct one *one, size_t i, const json_t *later)
 {
     const struct promotion *promotion = &one->promotion;
     const struct promotion_item *item;
@@ -246,6 +262,9 @@ static json_t *promotion_json(struct moving *moving, struct one *one, size_t i)
         add_leaving(moving, promotion, item->target, value);
     }
     json_object_update(value, one->state);
+    if (obstacles_add_for_image(&one->obstacles, item, value)) {
+        add_fix(moving, promotion, item, later, value);
+    }
     return value;
 }
 
@@ -262,7 +281,40 @@ json_t *moving_into(struct moving *moving, struct bytes target)
         size_t number = (size_t)json_integer_value(json_array_get(entry, 0));
         size_t item = (size_t)json_integer_value(json_array_get(entry, 1));
 
-        json_array_append_new(list, promotion_json(moving, &moving->list[number], item));
+        json_array_append_new(list, promotion_json(moving, &moving->list[number], item, list));
     }
     return list;
+}
+
+/* --- rejections ------------------------------------------------------------------------------- */
+
+static json_t *rejection_json(struct moving *moving, const struct promotion *rejected)
+{
+    json_t *texts = json_pack("{s:o}", "end_reason", view_stored_text(rejected)), *view;
+
+    promotion_hide_texts(moving->exchange, moving->txn, rejected, texts);
+    view = json_pack("{s:o, s:o, s:O, s:o}", "id", json_of_text(rejected->id), "by",
+                     json_of_text(rejection_actor(rejected)), "reason",
+                     json_object_get(texts, "end_reason"), "since",
+                     stamp_json(moving->txn, rejected->updated_ms));
+    json_decref(texts);
+    return view;
+}
+
+void moving_add_rejection(struct moving *moving, const struct promotion_item *item, json_t *cell)
+{
+    struct promotion rejected;
+    json_t *view;
+
+    if (rejection_load(moving->txn, item->target, &item->root, &rejected) != OK) {
+        return;
+    }
+    view = json_object_getn(moving->rejections, (const char *)rejected.id.data, rejected.id.size);
+    if (view == NULL) {
+        view = rejection_json(moving, &rejected);
+        json_object_setn_new(moving->rejections, (const char *)rejected.id.data, rejected.id.size,
+                             view);
+    }
+    json_object_set(cell, "rejection", view);
+    promotion_destroy(&rejected);
 }

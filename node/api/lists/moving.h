@@ -12,6 +12,7 @@ struct catalog_txn;
 struct exchange;
 struct moving;
 struct pipeline;
+struct promotion_item;
 
 /* Valid while the transaction is open; borrows the pipeline. */
 struct moving *moving_open(struct exchange *exchange, struct catalog_txn *txn,
@@ -25,5 +26,8 @@ json_t *moving_targets(const struct moving *moving);
 bool moving_leads_to(const struct moving *moving, struct bytes target);
 /* The member "promotions" of a cell of the board; the caller owns it. */
 json_t *moving_into(struct moving *moving, struct bytes target);
+/* Adds "rejection" to a cell of the board, for the last rejected promotion of this image into the
+ * item's target. The caller must be allowed to pull from that target. */
+void moving_add_rejection(struct moving *moving, const struct promotion_item *item, json_t *cell);
 
 #endif

@@ -168,6 +168,9 @@ static enum error parse_answers(struct promotion_body *out, struct reason *why)
 
     buffer_init(&out->answers, ANSWERS_MAX);
     if (answers == NULL) {
+        /* The plan's hash covers this text, and the command line and the web UI always send it. The
+         * same request must have the same plan, whichever of them makes it. */
+        out->request.answers = out->request.kind == KIND_PROMOTE ? BYTES_LITERAL("{}") : BYTES_NONE;
         return OK;
     }
     json_object_foreach((json_t *)(uintptr_t)answers, key, answer)

@@ -8,10 +8,13 @@
 #include "base/failpoint.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "node/access/decision.h"
+#include "node/api/promotion/again.h"
 #include "node/api/promotion/body.h"
 #include "node/api/promotion/layers.h"
 #include "node/api/promotion/linked.h"
 #include "node/api/promotion/observer.h"
+#include "node/api/promotion/preview.h"
 #include "node/api/promotion/visible.h"
 #include "node/content/pull_check.h"
 #include "node/core/control/control.h"
@@ -29,6 +32,7 @@
 #include "promotion/evaluation/evidence_wanted.h"
 #include "promotion/lifecycle/commands.h"
 #include "promotion/lifecycle/repetition.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/record/promotion.h"
 #include "promotion/views/view.h"
 #include "store/catalog/catalog_read.h"
@@ -264,6 +268,35 @@ static void add_identical(struct catalog_txn *txn, const struct promotion *promo
     }
 }
 
+/* What costs too much for the promotions of a list. */
+static void add_details(const struct promotion_call *call, struct catalog_txn *txn,
+                        const struct promotion *promotion, json_t *document)
+{
+    const bool is_all_visible = promotion_is_all_visible(call->exchange, txn, promotion);
+    const bool is_preview = call->body.is_dry_run && call->body.request.kind == KIND_PROMOTE;
+    const bool may_have_fix = !call->body.is_dry_run && is_all_visible &&
+                              json_object_get(document, "failed_images") != NULL;
+    struct pipeline *pipeline = NULL;
+    struct access_view access;
+
+    /* With one image, the gates' own texts say everything. */
+    if (promotion->state == PROMOTION_OPEN && promotion->n_items > 1 && is_all_visible) {
+        view_add_failures(txn, promotion, agreed_time_ms(exchange_worker(call->exchange)),
+                          json_object_get(document, "gates"));
+    }
+    if (!(is_preview || may_have_fix) ||
+        policy_load(txn, promotion->pipeline, &pipeline, NULL) != OK) {
+        return;
+    }
+    exchange_view_access(call->exchange, txn, &access);
+    if (is_preview) {
+        preview_add(txn, &access, pipeline, promotion, document);
+    } else {
+        again_add(txn, &access, pipeline_stage(pipeline, promotion->to), promotion, document);
+    }
+    pipeline_release(pipeline);
+}
+
 void promotion_call_write_answer(struct promotion_call *call, struct catalog_txn *txn,
                                  const struct promotion *promotion,
                                  const struct evaluation *evaluation)
@@ -272,13 +305,8 @@ void promotion_call_write_answer(struct promotion_call *call, struct catalog_txn
     const char *code;
     unsigned status = status_of(call, promotion, evaluation, &code);
 
-    /* With one image, the gates' own texts say everything. */
-    if (promotion->state == PROMOTION_OPEN && promotion->n_items > 1 &&
-        promotion_is_all_visible(call->exchange, txn, promotion)) {
-        view_add_failures(txn, promotion, agreed_time_ms(exchange_worker(call->exchange)),
-                          json_object_get(document, "gates"));
-    }
-    if (call->kind == CALL_CREATE && !call->body.is_dry_run && promotion->state == PROMOTION_OPEN) {
+    add_details(call, txn, promotion, document);
+    if (call->kind == CALL_CREATE && promotion->state == PROMOTION_OPEN) {
         add_identical(txn, promotion, document);
     }
     add_repetition(call, document);

@@ -121,8 +121,7 @@ static bool waits_for_me(const struct listing *listing, const struct promotion *
     struct promotion_you you = {.is_awaited = false};
 
     if (policy_load(listing->txn, promotion->pipeline, &pipeline, NULL) == OK) {
-        promotion_you_find(listing->exchange, listing->txn, pipeline_stage(pipeline, promotion->to),
-                           promotion, evaluation, &you);
+        promotion_you_find(listing->exchange, listing->txn, pipeline, promotion, evaluation, &you);
     }
     pipeline_release(pipeline);
     return you.is_awaited;

@@ -5,11 +5,13 @@
 #include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/promotion/layers.h"
+#include "node/api/promotion/obstacles.h"
 #include "node/api/promotion/withdrawn.h"
 #include "node/api/promotion/you.h"
 #include "node/api/version_tags.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
+#include "promotion/gates/gate_kind.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/plans/linked.h"
 #include "promotion/policy/pipeline.h"
@@ -89,25 +91,34 @@ void promotion_add_advice(struct exchange *exchange, struct catalog_txn *txn,
                     json_object_get(document, "gates"));
 }
 
-/* For an open promotion, after its evaluation. */
-static void add_for_caller(struct exchange *exchange, struct catalog_txn *txn,
-                           const struct promotion *promotion, const struct evaluation *evaluation,
-                           json_t *document)
+/* For an open promotion, after its evaluation. It hides the texts that the caller may not see, so
+ * it comes after everything else that adds texts. */
+static void finish_open(struct exchange *exchange, struct catalog_txn *txn,
+                        const struct access_view *access, const struct promotion *promotion,
+                        const struct evaluation *evaluation, json_t *document)
 {
+    struct gate_input input = {txn, NULL, NULL, promotion,
+                               agreed_time_ms(exchange_worker(exchange))};
+    json_t *gates = json_object_get(document, "gates");
     struct pipeline *pipeline = NULL;
-    const struct stage *stage = NULL;
+    struct obstacles obstacles;
     struct promotion_you you;
 
     if (policy_load(txn, promotion->pipeline, &pipeline, NULL) == OK) {
-        stage = pipeline_stage(pipeline, promotion->to);
+        input.stage = pipeline_stage(pipeline, promotion->to);
     }
-    view_add_briefs(txn, stage, promotion, agreed_time_ms(exchange_worker(exchange)), evaluation,
-                    json_object_get(document, "gates"));
+    view_add_briefs(txn, input.stage, promotion, input.now_ms, evaluation, gates);
     promotion_add_advice(exchange, txn, promotion, evaluation, document);
     if (promotion->id.size > 0) { /* Not a dry run. */
-        promotion_you_find(exchange, txn, stage, promotion, evaluation, &you);
+        promotion_you_find(exchange, txn, pipeline, promotion, evaluation, &you);
         json_object_set_new(document, "you", promotion_you_json(&you));
     }
+    layers_explain(exchange_worker(exchange), evaluation, document);
+    json_object_set_new(document, "plan_number", json_integer((json_int_t)promotion->plans));
+    promotion_hide_texts(exchange, txn, promotion, document);
+    obstacles_find(&input, evaluation, access, gates, &obstacles);
+    obstacles_add(&obstacles, document);
+    obstacles_release(&obstacles);
     pipeline_release(pipeline);
 }
 
@@ -184,11 +195,6 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
     struct access_view access;
     size_t i;
 
-    if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
-        add_for_caller(exchange, txn, promotion, evaluation, document);
-        layers_explain(exchange_worker(exchange), evaluation, document);
-        json_object_set_new(document, "plan_number", json_integer((json_int_t)promotion->plans));
-    }
     if (promotion->state != PROMOTION_OPEN && promotion->state != PROMOTION_COMMITTED) {
         json_object_set_new(document, "end_reason", view_stored_text(promotion));
     }
@@ -209,6 +215,10 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
         }
     }
     withdrawn_describe(exchange, txn, promotion, document);
-    promotion_hide_texts(exchange, txn, promotion, document);
+    if (evaluation != NULL && promotion->state == PROMOTION_OPEN) {
+        finish_open(exchange, txn, &access, promotion, evaluation, document);
+    } else {
+        promotion_hide_texts(exchange, txn, promotion, document);
+    }
     return document;
 }

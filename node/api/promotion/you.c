@@ -5,21 +5,25 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "node/access/decision.h"
+#include "node/access/owner_rights.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/key_limits.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/gates/approvals.h"
+#include "promotion/gates/brief.h"
 #include "promotion/gates/gate.h"
 #include "promotion/gates/gate_kinds.h"
-#include "promotion/holds/hold_check.h"
 #include "promotion/holds/override.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/views/view.h"
 #include "promotion/wording/migrations/remedy.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/config/owners.h"
 #include "store/catalog/stamps.h"
 
 #include <stdlib.h>
@@ -61,16 +65,36 @@ static bool waits_for_people(const struct evaluation *evaluation)
     return false;
 }
 
-/* Is the promotion blocked by a gate that people may override? */
-static bool has_to_override(const struct stage *stage, const struct evaluation *evaluation)
+/* Does the outcome stop the promotion, although people can override it? A built-in check may have
+ * the same id as a gate. */
+static bool is_overridable(struct catalog_txn *txn, const struct stage *stage,
+                           const struct gate_outcome *outcome)
+{
+    struct reason ignored;
+
+    return !gate_result_passes(outcome->result) &&
+           (view_gate_of(stage, outcome) != NULL || strcmp(outcome->type, HISTORY_CHECK) == 0) &&
+           override_check_gates(txn, stage, bytes_of_string(outcome->id), &ignored) == OK;
+}
+
+/* A lead's exception needs the vote of a pipeline that belongs to the lead's team. */
+static bool may_create_exception(const struct exchange *exchange, struct catalog_txn *txn,
+                                 const struct pipeline *pipeline)
+{
+    struct bytes owner = catalog_owner(txn, OWNED_PIPELINE, bytes_of_string(pipeline->name));
+    struct access_view access;
+
+    exchange_view_access(exchange, txn, &access);
+    return owner_may_change(&access, pipeline->changes.min > 0 ? owner : BYTES_NONE);
+}
+
+/* Exceptions are for findings, and do not replace a missing or incomplete scan. */
+static bool fails_by_findings(const struct evaluation *evaluation)
 {
     for (size_t i = 0; i < evaluation->n_gates; i++) {
-        for (size_t k = 0; k < stage->n_gates; k++) {
-            if (!gate_result_passes(evaluation->gates[i].result) && !stage->gates[k].is_mandatory &&
-                !hold_is_outcome(&evaluation->gates[i]) &&
-                strcmp(evaluation->gates[i].id, stage->gates[k].id) == 0) {
-                return true;
-            }
+        if (evaluation->gates[i].result == GATE_FAIL &&
+            gate_brief_names_findings(bytes_of_string(evaluation->gates[i].code))) {
+            return true;
         }
     }
     return false;
@@ -144,7 +168,12 @@ static void find_in_stage(struct bytes actor, struct catalog_txn *txn, const str
     }
     out->may_reject = out->may_approve ||
                       gates_check_approver(txn, stage, promotion, actor, false, &ignored) == OK;
-    out->may_override = has_to_override(stage, evaluation) &&
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        if (is_overridable(txn, stage, &evaluation->gates[i])) {
+            out->overridable[out->n_overridable++] = evaluation->gates[i].id;
+        }
+    }
+    out->may_override = out->n_overridable > 0 &&
                         override_check(txn, stage, promotion, actor, &ignored) == OK;
     out->may_exempt = has_to_exempt(stage, evaluation) &&
                       override_check(txn, stage, promotion, actor, &ignored) == OK;
@@ -183,9 +212,10 @@ enum error login_check_decision(const struct exchange *exchange, const struct pr
 }
 
 void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
-                        const struct stage *stage, const struct promotion *promotion,
+                        const struct pipeline *pipeline, const struct promotion *promotion,
                         const struct evaluation *evaluation, struct promotion_you *out)
 {
+    const struct stage *stage = pipeline != NULL ? pipeline_stage(pipeline, promotion->to) : NULL;
     struct bytes actor = exchange_actor(exchange);
 
     *out = (struct promotion_you){.may_cancel = bytes_equal(actor, promotion->requester) &&
@@ -193,6 +223,8 @@ void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
     out->owns_requester =
         !bytes_equal(actor, promotion->requester) &&
         bytes_equal(catalog_person(txn, actor), catalog_person(txn, promotion->requester));
+    out->may_except = stage != NULL && fails_by_findings(evaluation) &&
+                      may_create_exception(exchange, txn, pipeline);
     if (!login_lets_approve(exchange, txn, promotion)) {
         reason_set(&out->why_not, "you need the approve permission on every target repository");
         return;
@@ -212,12 +244,10 @@ json_t *promotion_you_json(const struct promotion_you *you)
     const struct {
         bool may;
         const char *name;
-    } all[] = {{you->may_approve, "approve"},
-               {you->may_reject, "reject"},
-               {you->may_override, "override"},
-               {you->may_exempt, "exempt"},
-               {you->may_cancel, "cancel"}};
-    json_t *may = json_array();
+    } all[] = {{you->may_approve, "approve"},   {you->may_reject, "reject"},
+               {you->may_override, "override"}, {you->may_exempt, "exempt"},
+               {you->may_except, "except"},     {you->may_cancel, "cancel"}};
+    json_t *may = json_array(), *overridable = you->may_override ? json_array() : NULL;
     char shown[REMEDY_SIZE];
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
@@ -225,9 +255,12 @@ json_t *promotion_you_json(const struct promotion_you *you)
             json_array_append_new(may, json_string(all[i].name));
         }
     }
+    for (size_t i = 0; overridable != NULL && i < you->n_overridable; i++) {
+        json_array_append_new(overridable, json_string(you->overridable[i]));
+    }
     remedy_respell_in_error(you->why_not.text, shown, sizeof shown);
-    return json_pack("{s:o, s:o*, s:b, s:o}", "may", may, "owns_requester",
-                     you->owns_requester ? json_true() : NULL, "approval_finishes",
-                     (int)you->approval_finishes, "why_not",
+    return json_pack("{s:o, s:o*, s:o*, s:b, s:o}", "may", may, "overridable", overridable,
+                     "owns_requester", you->owns_requester ? json_true() : NULL,
+                     "approval_finishes", (int)you->approval_finishes, "why_not",
                      you->may_approve ? json_null() : json_of_text(bytes_of_string(shown)));
 }

@@ -2,19 +2,22 @@
 #define NODE_API_PROMOTION_YOU_H
 
 #include "base/error.h"
+#include "promotion/evaluation/evaluate.h"
 
 #include <jansson.h>
 
 /* The caller's possible actions on an open promotion, by the same rules as in the log. */
 
 struct catalog_txn;
-struct evaluation;
 struct exchange;
 struct promotion;
-struct stage;
 
 struct promotion_you {
     bool may_approve, may_reject, may_override, may_exempt, may_cancel;
+    bool may_except; /* Findings of a scan block it, and the caller may propose an exception. */
+    /* For may_override: the ids of the gates, which are borrowed from the evaluation. */
+    const char *overridable[EVALUATION_GATES_MAX];
+    size_t n_overridable;
     bool is_awaited;        /* An approval is missing, and the caller may give it. */
     bool approval_finishes; /* With that approval, every gate would pass. */
     bool owns_requester; /* The requester is another account of the same person, such as a robot. */
@@ -30,12 +33,11 @@ bool login_lets_approve(const struct exchange *exchange, struct catalog_txn *txn
  * Returns ERROR_DENIED. */
 enum error login_check_decision(const struct exchange *exchange, const struct promotion *promotion,
                                 bool is_cancel, struct reason *why);
-/* promotion: after evaluate_stored(). stage: the target stage; NULL: it no longer exists. */
+/* promotion: after evaluate_stored(). pipeline: NULL if it no longer exists. */
 void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
-                        const struct stage *stage, const struct promotion *promotion,
+                        const struct pipeline *pipeline, const struct promotion *promotion,
                         const struct evaluation *evaluation, struct promotion_you *out);
-/* {"may": ["approve", ...], "why_not", "approval_finishes"}, and "owns_requester" if that is
- * true. The caller owns it. */
+/* The member "you" of the schema Promotion in docs/openapi.yaml. The caller owns it. */
 json_t *promotion_you_json(const struct promotion_you *you);
 
 #endif
