@@ -1,13 +1,14 @@
 /* Requests a promotion, after it has shown the changes and the results of the gates.
  * #/ask/PIPELINE/STAGE/REPOSITORY:TAG?channels=stable,canary&also=STAGE */
 
-import {address} from './addresses.js';
-import {call, get, part} from './calls.js';
+import {address, link} from './addresses.js';
+import {call} from './calls.js';
 import {drawChanges, gateList, loadChanges, namesOf, withoutClocks} from './changes.js';
 import {field, form, formNamed} from './controls.js';
 import {act, orRefusal, say} from './decisions.js';
 import {h, heading, section, stagePath} from './elements.js';
-import {furtherStages, siblingStages, stageTicks} from './linked.js';
+import {furtherStages, stageTicks} from './linked.js';
+import {loadOpenSets, openSetNote} from './promotion_again.js';
 import {splitReference} from './references.js';
 import {releaseSection} from './withdrawals.js';
 
@@ -23,13 +24,12 @@ export const ask = {
         const [repo, tag] = splitReference(names.join('/'));
         const chosen = (query.channels ?? '').split(',').filter((name) => name && name !== tag);
         const items = [{repo, tag, tags: [tag, ...chosen]}];
-        const [policy, first] = await Promise.all([get(`pipelines/${part(pipeline)}`),
-            tryWithChanges({pipeline, to, items})]);
-        const channels = new Set([...channelsOf(policy, to, first.changes[0]?.channels ?? []), ...chosen]);
+        const tryStage = (stage) => tryWithChanges({pipeline, to: stage, items});
+        const first = await tryStage(to);
+        const channels = [...new Set([...first.plan.choices.channels, ...chosen])].filter((name) => name !== tag);
 
-        channels.delete(tag);
-        return {pipeline, to, repo, tag, chosen, channels: [...channels], ...first,
-            ...await loadTargets(policy, to, query, (stage) => tryWithChanges({pipeline, to: stage, items}))};
+        return {pipeline, to, repo, tag, chosen, channels, ...first,
+            ...await loadTargets(first.plan, to, query, tryStage)};
     },
     draw(request, place) {
         const {pipeline, to, repo, tag, plan, stages, further} = request;
@@ -45,39 +45,55 @@ export const ask = {
     }
 };
 
-/* The stages of a request: `to`, and those in ?also=. tryStage resolves to {plan} for one of the latter. */
-export async function loadTargets(policy, to, query, tryStage) {
-    const siblings = siblingStages(policy, to), also = furtherStages(siblings, query), stages = [to, ...also];
+/**
+ * The stages of a request, which are `to` and those in ?also=, with their questions and their open sets.
+ * @param {any} plan from tryOut() for the stage `to`
+ * @param {string} to
+ * @param {Object<string, string>} query
+ * @param {(stage: string) => Promise<any>} tryStage resolves to {plan} for one of the further stages
+ */
+export async function loadTargets(plan, to, query, tryStage) {
+    const siblings = plan.choices.stages, also = furtherStages(siblings, query);
     const further = await Promise.all(also.map(async (stage) => ({to: stage, ...await orRefusal(tryStage(stage))})));
-    const questions = new Map(stages.flatMap((stage) => questionsOf(policy, stage)).map((one) => [one.id, one]));
+    const plans = [plan, ...further.flatMap((one) => one.plan ?? [])];
+    const questions = new Map(plans.flatMap(({choices}) => choices.questions).map((one) => [one.id, one]));
 
-    return {stages, siblings, further, questions: [...questions.values()]};
+    return {stages: [to, ...also], siblings, further, questions: [...questions.values()],
+        sets: (await Promise.all(plans.map(loadOpenSets))).flat()};
 }
 
-/* The gates of each stage, and the form. itemsWith returns the request's items for the selected channels. */
-export function requestColumn({pipeline, to, plan, stages, siblings, further, questions, channels, chosen}, place,
-    itemsWith) {
+/**
+ * The gates of each stage, and the form.
+ * @param {any} request with the members from loadTargets()
+ * @param {import('./addresses.js').Place} place
+ * @param {(channels: any[]) => any[]} itemsWith returns the request's items for the selected channels
+ * @param {{reason?: string, fields?: any, afterwards?: (fields: any, id: string) => any}} [more] the proposed reason,
+ *     further fields, and what follows an accepted request
+ */
+export function requestColumn({pipeline, to, plan, stages, siblings, further, questions, sets, channels, chosen}, place,
+    itemsWith, {reason, fields: moreFields, afterwards} = {}) {
     const refused = further.find(({problem}) => problem);
     const send = (fields) => (refused ? say(refused.problem, 'bad') : sendRequest({pipeline,
         to: stages.length > 1 ? stages : to, items: itemsWith(tickedChannels()), reason: fields.reason,
-        answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))}));
+        answers: Object.fromEntries(questions.map(({id}) => [id, fields[`answer-${id}`]]))},
+    (id) => afterwards?.(fields, id)));
     const isShown = (gate) => gate.type !== 'checklist' || questions.length === 0; /* There are no answers yet. */
 
     return h('div', {},
         [{to, plan}, ...further].map((one) => section(stages.length > 1 ? `Gates of ${one.to}` : 'Gates',
             one.problem ? h('p', {class: 'bad'}, one.problem) : gateList(one.plan.gates.filter(isShown)))),
-        requestSection(form('ask', `Promote to ${stages.join(', ')}`, send,
-            stageTicks(place, siblings, stages),
-            channels.length > 0 && channelTicks(place, channels, chosen),
-            questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
-            reasonField())));
+        requestSection([plan.identical && identicalNote(plan.identical), sets.map(openSetNote),
+            form('ask', `Promote to ${stages.join(', ')}`, send,
+                stageTicks(place, siblings, stages),
+                channels.length > 0 && channelTicks(place, channels, chosen),
+                questions.map(({id, text}) => field(text ?? id, {name: `answer-${id}`, required: true})),
+                reasonField(reason), moreFields)]));
 }
 
-/* A stage without rules for its tags takes any: then the channels are those that the target has. */
-function channelsOf(policy, to, existing) {
-    const {version, channels} = policy.stages.find((one) => one.name === to)?.tags ?? {};
-
-    return channels ?? (version ? [] : existing.map(({tag}) => tag));
+function identicalNote({id, requester}) {
+    return h('p', {class: 'note'}, h('b', {}, `${requester} has already requested this. `),
+        link(address('promotion', id), 'Open that promotion'),
+        '. A request with another reason, or by somebody else, opens a second one with its own approvals.');
 }
 
 function tickedChannels() {
@@ -98,17 +114,19 @@ export function requestSection(content) {
     return section('Your request', h('div', {class: 'card'}, content));
 }
 
-export function reasonField() {
-    return field('Reason (for example, a ticket number)', {name: 'reason', maxlength: 1000});
+/** @param {string} [value] */
+export function reasonField(value) {
+    return field('Reason (for example, a ticket number)', {name: 'reason', maxlength: 1000, value});
 }
 
 /* Try a request out: returns the plan and gates of the promotion, of which nothing is stored. */
 export async function tryOut(request) {
     const plan = await call('POST', 'promotions', {...request, dry_run: true});
-    const {items, releases, withdrawn, deleted_tags: deleted, kept_tags: kept, stops} = plan;
+    const {items, releases, withdrawn, deleted_tags: deleted, kept_tags: kept, stops, choices, identical,
+        open_sets: sets} = plan;
 
-    return {items, releases, withdrawn, deleted_tags: deleted, kept_tags: kept, stops,
-        gates: withoutClocks(plan.gates ?? [])};
+    return {items, releases, withdrawn, deleted_tags: deleted, kept_tags: kept, stops, choices, identical,
+        open_sets: sets, gates: withoutClocks(plan.gates ?? [])};
 }
 
 export async function tryWithChanges(request) {
@@ -117,18 +135,20 @@ export async function tryWithChanges(request) {
     return {plan, changes: await loadChanges(plan)};
 }
 
-function questionsOf(policy, to) {
-    const gates = policy.stages.find((one) => one.name === to)?.gates ?? [];
-
-    return gates.flatMap((gate) => [gate, ...(gate.gates ?? [])]).flatMap((gate) => gate.questions ?? []);
-}
-
-/* Sends the request and shows the resulting promotion, even if a gate stops it at once. Returns its id. */
-export async function sendRequest(request) {
+/**
+ * Sends the request and shows the resulting promotion, even if a gate stops it at once. Returns its id.
+ * @param {any} request
+ * @param {(id: string) => any} [afterwards] runs unless the promotion has ended without a commit
+ */
+export async function sendRequest(request, afterwards) {
     const answer = await act('POST', 'promotions', request);
+    const first = answer?.promotions?.[0] ?? answer;
 
-    if (answer?.id) {
-        location.hash = address('promotion', answer.promotions?.[0].id ?? answer.id);
+    if (first?.id) {
+        location.hash = address('promotion', first.id);
+        if (!first.end_reason) {
+            await afterwards?.(first.id);
+        }
     }
     return answer?.id;
 }

@@ -5,6 +5,7 @@ import {get, optional, part} from './calls.js';
 import {folded} from './controls.js';
 import {facts, h, mark, section} from './elements.js';
 import {ago, bytes, code, count, moment, short, shortTag} from './formats.js';
+import {failureList} from './promotion_outcome.js';
 import {findRepository, imageAddress, lastName} from './references.js';
 import {channelsBehind, tagLabel, tagMoves, versionName} from './versions.js';
 import {scanSummary} from './vulnerabilities.js';
@@ -189,15 +190,6 @@ export function withoutClocks(gates) {
         ? {...gate, detail: gate.short} : gate));
 }
 
-/* The reason why a promotion is still open, in a few words: a failed gate, else one that waits, approvals last. */
-export function firstReason(gates) {
-    const closed = gates.filter(isClosed);
-    const first = closed.find((gate) => gate.result === 'fail') ??
-        closed.find((gate) => gate.type !== 'approvals') ?? closed[0];
-
-    return first ? first.short ?? first.detail : '';
-}
-
 /* What the stage's record says against the images, or undefined. It quotes a user's reason, so it gets no links. */
 export function historyWarning(gates) {
     return gates.find(({type}) => type === 'history')?.detail;
@@ -217,13 +209,20 @@ export function gateList(gates, approvals = []) {
         resultMark(gate.result),
         h('div', {},
             h('b', {}, gate.id), ' ',
-            (gate.type === 'approvals' && gate.short) || historyWarning([gate]) ||
-                withLinks(gate.detail),
+            gateText(gate),
             gate.type === 'approvals' && approvals.map(decision),
             isClosed(gate) && wayOut(gate)))));
 
     return [list(sorted.filter((gate) => !passed.includes(gate))),
         passed.length > 0 && folded(`${count(passed.length, 'gate')} passed`, list(passed))];
+}
+
+/* The detail of a gate has room for only some of the failures of a set. */
+function gateText(gate) {
+    if (gate.failures && isClosed(gate)) {
+        return failureList(gate.failures);
+    }
+    return (gate.type === 'approvals' && gate.short) || historyWarning([gate]) || withLinks(gate.detail);
 }
 
 function wayOut(gate) {

@@ -2,22 +2,15 @@
 
 import {address, link} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {drawChanges, firstReason, loadChanges, withoutClocks} from './changes.js';
+import {drawChanges, loadChanges, withoutClocks} from './changes.js';
 import {formNamed} from './controls.js';
 import {act, say} from './decisions.js';
 import {h, section} from './elements.js';
 import {code, count, short} from './formats.js';
-import {sourcesOf, stagesOf} from './gates.js';
 import {promotionMark} from './promotion.js';
+import {standing} from './promotion_outcome.js';
 
 /* --- requesting ------------------------------------------------------------------------------------------------ */
-
-/* The other stages that accept images from the same stage as the stage `to`. */
-export function siblingStages(policy, to) {
-    const [source] = sourcesOf(stagesOf(policy).find((one) => one.name === to) ?? {});
-
-    return stagesOf(policy).filter((one) => one.name !== to && sourcesOf(one)[0] === source).map((one) => one.name);
-}
 
 export function furtherStages(siblings, {also = ''}) {
     return siblings.filter((name) => also.split(',').includes(name));
@@ -52,8 +45,8 @@ export function drawLinked(found, linked) {
             ' hidden from you, or no longer in the history.'));
 }
 
-function linkedLine({id, to, state, gates, you, plan_hash: plan, end_reason: ended}) {
-    const why = you ? firstReason(gates) : ended;
+function linkedLine({id, to, state, short: waits, you, plan_hash: plan, end_reason: ended}) {
+    const why = waits ?? ended;
 
     return h('li', {}, promotionMark(state),
         h('div', {}, link(address('promotion', id), to), why && `: ${why}`,
@@ -82,26 +75,27 @@ export function tickedLinked(linked) {
     return linked.filter(({id}) => ids.includes(id));
 }
 
-/* Like act(), for a decision that also applies to the linked promotions in the list. It reports each stage for which
- * the decision was not recorded. */
-export async function actOnLinked(route, body, linked) {
+/**
+ * Like act(), for a decision about a promotion. It says that the decision counts, even if a gate still holds the
+ * promotion, and reports each linked promotion for which it was not recorded.
+ * @param {string} done the beginning of the notice, such as "Approved"
+ * @param {string} route
+ * @param {any} body
+ * @param {any[]} [linked] the linked promotions to which the decision also applies
+ */
+export async function actOnPromotion(done, route, body, linked = []) {
     const entries = linked.map(({id, plan_hash: plan}) => (body.plan_hash ? {id, plan_hash: plan} : {id}));
     const answer = await act('POST', route, entries.length > 0 ? {...body, linked: entries} : body);
-    const problems = (answer?.linked_decisions ?? []).flatMap(({is_recorded: isRecorded, message, promotion: one}) => [
-        !isRecorded && `It was not recorded for ${one.to}: ${message}.`, commitProblem(one)]);
-    const told = [answer && commitProblem(answer), ...problems].filter(Boolean);
 
-    if (told.length > 0) {
-        say([`Your decision was recorded for ${answer.to}.`, ...told].join(' '), 'wait');
-    } else if (answer?.linked_decisions?.length > 0) {
-        const all = [answer, ...answer.linked_decisions.map(({promotion: one}) => one)];
+    if (answer) {
+        const all = [{is_recorded: true, promotion: answer}, ...answer.linked_decisions ?? []];
+        const recorded = all.filter((one) => one.is_recorded).map(({promotion: one}) => one);
+        const refused = all.filter((one) => !one.is_recorded);
 
-        say(`Your decision was recorded for ${all.map(({to}) => to).join(', ')}.`,
-            all.some(({state}) => state === 'blocked') ? 'wait' : 'good');
+        say([`${done} for ${recorded.map(({to}) => to).join(', ')}.`,
+            ...recorded.filter(({state}) => state !== 'rejected' && state !== 'cancelled').map(standing),
+            ...refused.map(({promotion: one, message}) => `It was not recorded for ${one.to}: ${message}.`)].join(' '),
+        refused.length > 0 || recorded.some((one) => one.commit_error) ? 'wait' : 'good');
     }
     return answer;
-}
-
-function commitProblem({to, commit_error: error}) {
-    return error && `The promotion to ${to} could not be committed: ${error}.`;
 }

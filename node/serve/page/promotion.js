@@ -2,19 +2,19 @@
 
 import {address} from './addresses.js';
 import {get, optional, part} from './calls.js';
-import {changedItems, changeList, decision, firstReason, foldedChanges, gateList, historyWarning, isClosed, loadChanges,
-    movesOf, resultMark, unchangedList, withoutClocks} from './changes.js';
+import {changedItems, changeList, decision, foldedChanges, gateList, historyWarning, loadChanges, movesOf, resultMark,
+    unchangedList, withoutClocks} from './changes.js';
 import {button, field, formNamed, refusalLine} from './controls.js';
-import {act, endForm, say, sentence} from './decisions.js';
+import {endForm, say, sentence} from './decisions.js';
 import {buttonWithDialog, confirmAction} from './dialog.js';
 import {h, heading, mark, section, stagePath} from './elements.js';
 import {ago, code, count, moment, short} from './formats.js';
 import {icon} from './icons.js';
-import {actOnLinked, drawLinked, drawLinkedChanges, linkedThatAllow, linkedTicks, loadLinked,
+import {actOnPromotion, drawLinked, drawLinkedChanges, linkedThatAllow, linkedTicks, loadLinked,
     tickedLinked} from './linked.js';
+import {againOffer} from './promotion_again.js';
 import {lastName} from './references.js';
 import {serviceDetails, serviceTable} from './stage_diff.js';
-import {me} from './visit.js';
 import {severityMarks} from './vulnerabilities.js';
 import {isWithdrawal, promotionNames, releaseEffects} from './withdrawals.js';
 
@@ -38,7 +38,7 @@ export function promotionMark(state) {
 /** @type {import('./views.js').View} */
 export const promotion = {
     menu: 'board',
-    follows: ['promotions', 'holds', 'statuses', 'evidence', 'pipelines', 'access'],
+    follows: ['promotions', 'tags', 'holds', 'statuses', 'evidence', 'pipelines', 'access'],
     async load({rest, query}) {
         const found = await get(`promotions/${part(rest)}`);
 
@@ -53,7 +53,7 @@ export const promotion = {
     },
     draw({found, changes, services, evidence}, place) {
         const isOpen = Boolean(found.you);
-        const why = isOpen ? firstReason(found.gates) : found.end_reason;
+        const why = found.short ?? found.end_reason;
         /* One click may approve the linked promotions too. */
         const warnings = [found, ...found.others].map((one) => isOpen && one.you && historyWarning(one.gates));
         const changed = changedItems(found.items);
@@ -69,6 +69,7 @@ export const promotion = {
                 found.you?.owns_requester ? ' (an account that belongs to you) ' : ' ',
                 ago(found.created), ' ago', found.committed && [' · done ', ago(found.committed), ' ago']),
             warnings.map((text) => text && h('p', {class: 'note'}, resultMark('warn'), ' ', text)),
+            found.again && h('div', {class: 'note'}, againOffer(found)),
             section(`${isOpen ? 'What changes' : 'Requested changes'} in ${found.to}`,
                 promotedChanges(found, changes, services, place)),
             isOpen && drawLinkedChanges(found.others),
@@ -162,8 +163,8 @@ function exceptionText({kind, id, reason, status, author}) {
 function decide({id, to, you, requester, others, plan_hash: plan}) {
     const may = (what) => you.may.includes(what);
     const [toApprove, toReject] = ['approve', 'reject'].map((verb) => linkedThatAllow(others, verb));
-    const send = (made, comment, linked) => actOnLinked(`promotions/${id}/approvals`,
-        {decision: made, comment, plan_hash: plan}, linked);
+    const send = (made, comment, linked) => actOnPromotion(made === 'approve' ? 'Approved' : 'Rejected',
+        `promotions/${id}/approvals`, {decision: made, comment, plan_hash: plan}, linked);
     const typed = () => formNamed('decide').comment.value;
     const approve = (linked) => async () => endForm('decide', await send('approve', typed(), linked));
     const reject = () => confirmAction({
@@ -203,14 +204,14 @@ function commentField(text) {
 }
 
 /* What is rarely done with an open promotion. */
-function promotionActions({id, to, you, others, plan_hash: plan, gates, items}) {
+function promotionActions({id, to, you, others, plan_hash: plan, gates, failed_images: failed = []}) {
     const toCancel = linkedThatAllow(others, 'cancel');
 
     return [
-        me.administrator && gates.some(({type, result}) => type === 'vulnerabilities' && result === 'fail') &&
-            h('a', {class: 'button', href: address('setting', 'exception',
-                {repositories: items.length === 1 ? items[0].target : null})}, 'Create an exception'),
-        you.may.includes('override') && overrideButton(id, plan, gates),
+        you.may.includes('except') && h('a', {class: 'button', href: address('setting', 'exception',
+            {repositories: failed.find(({code: refusal}) => refusal.startsWith('VULNERABILITY_'))?.target})},
+        'Create an exception'),
+        you.may.includes('override') && overrideButton(id, plan, you.overridable),
         you.may.includes('exempt') && exemptButton(id, plan, gates.find((gate) => gate.type === 'freeze')),
         you.may.includes('cancel') && buttonWithDialog('Cancel this promotion', {
             title: `Cancel this promotion to ${to}?`,
@@ -218,7 +219,7 @@ function promotionActions({id, to, you, others, plan_hash: plan, gates, items}) 
             fields: [linkedTicks('Also cancel the promotions to', toCancel)],
             verb: 'Cancel the promotion',
             isDestructive: true,
-            action: () => actOnLinked(`promotions/${id}/cancel`, {}, tickedLinked(toCancel))
+            action: () => actOnPromotion('Cancelled', `promotions/${id}/cancel`, {}, tickedLinked(toCancel))
         })
     ];
 }
@@ -232,15 +233,12 @@ function exemptButton(id, plan, freeze) {
         fields: [field('Reason (recorded in the receipts)', {name: 'reason', required: true, maxlength: 1000})],
         verb: 'Exempt this promotion',
         isDestructive: true,
-        action: ({reason}) => act('POST', `promotions/${id}/overrides`, {freeze: true, reason, plan_hash: plan})
+        action: ({reason}) => actOnPromotion('Exemption recorded', `promotions/${id}/overrides`,
+            {freeze: true, reason, plan_hash: plan})
     });
 }
 
-/* A hold is not a gate, although a gate may have the same id. */
-function isOverridable(gate) {
-    return isClosed(gate) && !['freeze', 'quarantine', 'automatic'].includes(gate.type);
-}
-
+/* gates: the ids of those that can be overridden. */
 function overrideButton(id, plan, gates) {
     const send = async () => {
         const fields = new FormData(formNamed('question'));
@@ -249,7 +247,7 @@ function overrideButton(id, plan, gates) {
             say('Select the gates to override.', 'bad');
             return undefined;
         }
-        return act('POST', `promotions/${id}/overrides`,
+        return actOnPromotion('Override recorded', `promotions/${id}/overrides`,
             {gates: fields.getAll('gate'), reason: fields.get('reason'), plan_hash: plan});
     };
 
@@ -257,8 +255,8 @@ function overrideButton(id, plan, gates) {
         title: 'Override gates in an emergency',
         preview: () => h('p', {}, 'The override takes effect as soon as enough users have overridden the same gates.'),
         fields: [
-            h('fieldset', {}, h('legend', {}, 'Gates'), gates.filter(isOverridable).map((gate) =>
-                h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'gate', value: gate.id}), gate.id))),
+            h('fieldset', {}, h('legend', {}, 'Gates'), gates.map((gate) =>
+                h('label', {class: 'tick'}, h('input', {type: 'checkbox', name: 'gate', value: gate}), gate))),
             field('Reason (recorded in the audit trail)', {name: 'reason', required: true, maxlength: 1000})],
         verb: 'Override these gates',
         isDestructive: true,

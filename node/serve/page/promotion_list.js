@@ -2,11 +2,11 @@
 
 import {address, link} from './addresses.js';
 import {get} from './calls.js';
-import {firstReason} from './changes.js';
 import {choice, field, form} from './controls.js';
 import {empty, h, nextPage, section, table} from './elements.js';
 import {ago} from './formats.js';
 import {HEADLINES, promotionMark} from './promotion.js';
+import {failureList} from './promotion_outcome.js';
 import {isWithdrawal, promotionNames} from './withdrawals.js';
 
 const PROMOTIONS_LISTED = 50; /* On one page. */
@@ -19,9 +19,16 @@ export async function loadPromotionList(pipeline, {stage, state, since, last}) {
     const page = await get('promotions', {pipeline, stage, state, since, last, order: 'newest', n: PROMOTIONS_LISTED});
 
     return {last: page.last, rows: page.promotions.map(({id, kind, to, state: now, reason, requester, created,
-        you, gates, ...found}) => ({id, to, state: now, reason, requester, created,
+        ...found}) => ({id, to, state: now, reason, requester, created,
         what: [isWithdrawal(found) ? 'Withdrawal of ' : kind === 'rollback' && 'Rollback to ', promotionNames(found)],
-        why: you && firstReason(gates ?? [])}))};
+        why: found.short ?? endText(found.approvals, found.end_reason), failures: found.failed_images}))};
+}
+
+/* "by alice: the changelog is missing" for a rejection. */
+function endText(approvals, reason) {
+    const rejection = approvals.find(({decision}) => decision === 'reject');
+
+    return [rejection && `by ${rejection.actor}`, reason].filter(Boolean).join(': ');
 }
 
 /**
@@ -46,8 +53,8 @@ export function drawPromotionList({pipeline, stages}, {rows, last}, {view, rest,
         nextPage({view, rest, query}, last));
 }
 
-function promotionCells({id, to, state, what, why, reason, requester, created}) {
+function promotionCells({id, to, state, what, why, failures, reason, requester, created}) {
     return [link(address('promotion', id), what), to,
-        [promotionMark(state), why && h('div', {}, h('small', {}, why))], reason,
+        [promotionMark(state), failures ? failureList(failures) : why && h('div', {class: 'why'}, why)], reason,
         [ago(created), ' ago by ', requester]];
 }
