@@ -4,7 +4,6 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "node/access/decision.h"
-#include "node/api/lists/tagged.h"
 #include "node/api/promotion/obstacles.h"
 #include "node/api/promotion/sight.h"
 #include "promotion/evaluation/history_check.h"
@@ -17,7 +16,10 @@
 #include "promotion/releases/release_tags.h"
 #include "promotion/views/image_failures.h"
 #include "store/catalog/access/rights.h"
+#include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
+
+constexpr unsigned NEWEST_TAGS_MAX = 20; /* The tags of the source that are searched for a fix. */
 
 /* --- finding a fix ---------------------------------------------------------------------------- */
 
@@ -41,14 +43,15 @@ static bool came_later(const struct releases *source, const struct promotion_ite
            releases_arrival_ms(source, digest) > releases_arrival_ms(source, &failed->root);
 }
 
-/* The leading release is what the board would offer. The fix of a backport does not lead, so the
- * newest image also counts if it has a higher version. Algorithm 0: there is none. */
+/* The leading release is what the board would offer. The fix of a backport does not lead, so a
+ * recent image also counts if its version is not lower. Algorithm 0: there is none. */
 static struct digest find_newer(const struct releases *source, const struct promotion_item *failed)
 {
+    static const struct newest_place start = {};
     struct release_image old = release_image_of(source, &failed->root);
     struct release_image newer = release_image_of_leader(source);
-    struct digest newest;
-    int order;
+    struct newest_place tag;
+    unsigned n = 0;
 
     tag_copy(old.name, gate_item_tag(failed)); /* A rebuild has taken its tag in the source. */
     if (came_later(source, failed, &newer.digest) &&
@@ -56,11 +59,18 @@ static struct digest find_newer(const struct releases *source, const struct prom
             CHANGE_DOWNGRADE) {
         return newer.digest;
     }
-    if (newest_digest(source->txn, failed->source, &newest) &&
-        came_later(source, failed, &newest) &&
-        release_tags_compare(release_tag_of(source, &newest), bytes_of_string(old.name), &order) &&
-        order >= 0) {
-        return newest;
+    NEWEST_TAG_FOR_EACH (tag, source->txn, failed->source, &start) {
+        struct tag_record record;
+        int order;
+
+        if (n++ == NEWEST_TAGS_MAX) {
+            break;
+        }
+        if (release_tags_compare(tag.name, bytes_of_string(old.name), &order) && order >= 0 &&
+            catalog_tag(source->txn, failed->source, tag.name, &record) == OK &&
+            came_later(source, failed, &record.digest)) {
+            return record.digest;
+        }
     }
     return (struct digest){};
 }

@@ -17,7 +17,7 @@ struct obstacles {
     json_t *failed_images;
     /* Private. */
     const char *first;  /* The short text of the gate that decides the promotion's state. */
-    const char *common; /* That of the first failure of the promotion as a whole, or NULL. */
+    const char *common; /* The short text of a failure of the whole promotion, or NULL. */
     bool is_set, has_hidden_failure;
 };
 

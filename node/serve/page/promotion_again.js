@@ -29,7 +29,8 @@ export function againOffer(found) {
     const also = openLinked(found).map(({to}) => to).join(',');
 
     return Boolean(again) && [
-        h('p', {}, `There ${again.fixes.length > 1 ? 'are newer images' : 'is a newer image'}: ${replacements(again)}.`),
+        h('p', {}, again.fixes.length > 1 ? 'There are newer images' : 'There is a newer image',
+            `: ${replacements(again)}.`),
         h('p', {class: 'actions'}, again.why_not ? unavailable(text, again.why_not)
             : h('a', {class: 'button', href: address('again', id, {also})}, text))];
 }

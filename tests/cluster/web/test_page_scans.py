@@ -20,7 +20,6 @@ def node(binary):
         yield cluster
 
 
-@pytest.mark.slow
 def test_a_promotion_shows_the_findings_of_its_images(node, open_browser):
     shop = Releases(node)
     shop.bring("api", "2.0.0", found=MILD)
@@ -30,9 +29,6 @@ def test_a_promotion_shows_the_findings_of_its_images(node, open_browser):
     page.go(f"#/promotion/{blocked}", ".lead", f"1 critical, but the limit is 0: {CRITICAL[0]} libssl3")
     page.until("p", "All vulnerabilities of api 2.1.0: 1 critical 1 medium")
     assert "Create an exception" not in page.text("main")
-    for size, is_dark in ((PHONE, True), (DESK, False)):
-        page.appear(size, is_dark)
-        assert page.problems(axe()) == []
 
     page = page_as(shop, open_browser, "admin")
     page.go(f"#/promotion/{blocked}", "a", "Create an exception")

@@ -150,6 +150,7 @@ def test_only_a_later_and_higher_image_is_a_fix(site):
     assert "again" not in team.get(promotion), "web does not fail, 5.0.0 was there before, and 2.0.9 is lower"
 
     digest = team.build("api", "2.1.1")
+    team.build("api", "2.0.10")
     again = team.get(promotion, "ci")["again"]
     assert [sorted(item["tags"]) for item in again["items"]] == [
         ["2.1.1", "stable"], ["3.0.0", "stable"], ["1.4.0", "stable"]]
@@ -167,14 +168,15 @@ STABLE = ["stable"]
 @pytest.mark.parametrize("more, stage, of_set, fix, of_fix, is_superseded", [
     ({}, {}, STABLE, "2.1.1", STABLE, True),
     ({}, {}, STABLE, "2.1.1", [], False),
-    ({}, {}, [], "2.1.1", [], False),
-    ({}, {}, [], "2.1.0", [], True),
-    ({}, {}, STABLE, "2.0.9", STABLE, False),
-    ({}, {"override": OVERRIDE}, STABLE, "2.1.1", STABLE, True),
-    ({}, {"channel": "stable"}, [], "2.1.1", [], False),
-    ({}, {"supersede": "supersede-pending"}, STABLE, "2.1.1", STABLE, True),
-    ({"forward_only": False}, {}, STABLE, "2.1.1", STABLE, True),
-    ({"forward_only": False}, {"channel": "main"}, STABLE, "2.1.1", STABLE, False)])
+    *(pytest.param(*case, marks=pytest.mark.slow) for case in [
+        ({}, {}, [], "2.1.1", [], False),
+        ({}, {}, [], "2.1.0", [], True),
+        ({}, {}, STABLE, "2.0.9", STABLE, False),
+        ({}, {"override": OVERRIDE}, STABLE, "2.1.1", STABLE, True),
+        ({}, {"channel": "stable"}, [], "2.1.1", [], False),
+        ({}, {"supersede": "supersede-pending"}, STABLE, "2.1.1", STABLE, True),
+        ({"forward_only": False}, {}, STABLE, "2.1.1", STABLE, True),
+        ({"forward_only": False}, {"channel": "main"}, STABLE, "2.1.1", STABLE, False)])])
 def test_the_preview_knows_what_a_service_alone_does_to_its_set(site, more, stage, of_set, fix, of_fix, is_superseded):
     team = Team(site, more, **stage)
     promotion = team.failed_set(of_set)
@@ -254,6 +256,20 @@ def test_the_same_request_gives_the_first_promotion(site, open_browser):
     page.until(".lead", "Waiting for approval")
     assert page.script("return location.hash") == f"#/promotion/{first}"
     assert len(site.do("GET", f"/promotions?pipeline={team.name}")["promotions"]) == 1
+
+
+@pytest.mark.slow
+def test_the_request_page_has_the_choices_of_the_stage(site, open_browser):
+    ticket = {"id": "change", "type": "checklist", "questions": [{"id": "ticket", "text": "Which ticket?"}]}
+    team = Team(site, gates=[{"id": "either", "type": "any", "gates": [ticket, REVIEW]}],
+                tags={"version": "semver", "channels": ["stable", "canary"]})
+    team.build("api", "2.1.0")
+    page = page_as(site, open_browser, "ci")
+    page.go(f"#/ask/{team.name}/prod/dev/{team.name}/api:2.1.0", "label", "Which ticket?")
+    assert [text.strip() for text in page.texts(".tick")] == ["stable", "canary"]
+    page.fill("answer-ticket", "CHG-7")
+    page.press("button", "Promote to prod")
+    page.until(".lead", "Done")
 
 
 def test_a_decision_that_counts_is_no_error(site, open_browser):
