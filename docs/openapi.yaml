@@ -7524,7 +7524,8 @@ components:
           description: The actions that the caller may take; only while it is open
           required: [may, why_not]
           properties:
-            may: {type: array, items: {type: string, enum: [approve, reject, override, exempt, cancel]}}
+            may: {type: array, items: {type: string, enum: [approve, reject, override, exempt, except, cancel]}, description: 'except: findings of a scan block it, and the caller may propose an exception'}
+            overridable: {type: array, items: {type: string}, description: 'Present if may has override: the ids of the gates that stop the promotion and can be overridden'}
             owns_requester: {type: boolean, description: 'Present if the requester is another account of the caller, such as a robot that the caller owns'}
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}
@@ -7538,8 +7539,50 @@ components:
             last committed promotion that brought one of its images
         identical:
           type: object
-          description: 'Only in the response to a request: another open promotion with the same stage, images and tags'
+          description: 'Only in the response to a request or a dry run: another open promotion with the same stage, images and tags'
           properties: {id: {type: string}, requester: {type: string}}
+        short: {type: string, description: 'Only while it is open: what it waits for, in a few words. For a set, this names the first images that fail'}
+        failed_images:
+          type: array
+          description: Present if it is blocked by images that the caller may see. It has an entry for each failure
+          items: {$ref: '#/components/schemas/FailedImage'}
+        again:
+          type: object
+          description: >-
+            The same request with newer images in place of those that fail. Present if the source has such an image,
+            and the caller may see all images. Not in lists
+          required: [fixes, items, why_not]
+          properties:
+            fixes:
+              type: array
+              items:
+                type: object
+                required: [repo, tag, digest, image, replaces]
+                properties:
+                  repo: {type: string}
+                  tag: {type: string}
+                  digest: {type: string}
+                  image: {type: string, example: api 2.1.1}
+                  replaces: {type: string, example: api 2.1.0}
+            items: {type: array, items: {type: object, required: [repo, digest, tags]}, description: The items of the new request}
+            why_not: {type: string, nullable: true, description: Why the caller may not request it; null if the caller may}
+        choices:
+          type: object
+          description: 'Only in a dry run of kind promote: what the request could also have'
+          required: [channels, stages, questions]
+          properties:
+            channels: {type: array, items: {type: string}, description: "The stage's channels. If it has no rules for tags, those that the target of a single image has"}
+            stages: {type: array, items: {type: string}, description: The other stages that take images from the same stage}
+            questions: {type: array, items: {type: object, required: [id], properties: {id: {type: string}, text: {type: string}}}, description: Those of the stage's checklists}
+        open_sets:
+          type: array
+          description: 'Only in a dry run of kind promote: up to 3 open promotions to the stage of whose services the request has some, but not all'
+          items:
+            type: object
+            required: [id, is_superseded]
+            properties:
+              id: {type: string}
+              is_superseded: {type: boolean, description: The request or its commit would end that promotion}
         brings_nothing: {type: boolean, description: "Only in the dry run of a sync: the stage has every attachment"}
     Gate:
       type: object
@@ -7591,14 +7634,28 @@ components:
           items: {type: string}
     ImageFailure:
       type: object
-      required: [repo, target, digest, code, detail, fix]
+      required: [repo, target, digest, image, code, short, detail, fix]
       properties:
         repo: {type: string}
         target: {type: string}
         digest: {type: string}
+        image: {type: string, description: Its service and tag, example: api 2.1.0}
         code: {type: string}
+        short: {type: string, example: e2e failed}
         detail: {type: string}
         fix: {type: string}
+    FailedImage:
+      type: object
+      required: [repo, target, digest, image, gate, code, short]
+      properties:
+        repo: {type: string}
+        target: {type: string}
+        digest: {type: string}
+        image: {type: string, description: Its service and tag, example: api 2.1.0}
+        gate: {type: string}
+        code: {type: string}
+        short: {type: string, example: e2e failed}
+        detail: {type: string, description: 'With the reason that a check has reported. Absent for the checks that every promotion has'}
     ServiceChanges:
       type: object
       required: [pipeline, from, to, has_hidden, services]
@@ -7946,6 +8003,11 @@ components:
               is_behind: {type: boolean, description: 'The source stage has another leading release, which is no downgrade and is not ruled out'}
               warning: {$ref: '#/components/schemas/HistoryWarning'}
               is_source_ruled_out: {type: boolean, description: 'Present with warning, which is about the leading release of the source stage. True if this stage has withdrawn that release, or forward_only would refuse it'}
+              rejection:
+                type: object
+                description: Present if the warning is WAS_REJECTED. The reason requires permission to see all images of that promotion
+                required: [id, by, reason, since]
+                properties: {id: {type: string}, by: {type: string}, reason: {type: string}, since: {type: string, format: date-time}}
               promotions:
                 type: array
                 description: Open promotions into this stage, most recent request first
@@ -7959,8 +8021,9 @@ components:
                     tags: {type: array, items: {type: string}, description: All of them}
                     version: {$ref: '#/components/schemas/Version'}
                     digest: {type: string}
-                    state: {type: string, enum: [evaluating, awaiting_approval, blocked, ready, superseded]}
-                    short: {type: string, description: 'The first reason why it has not happened, in a few words'}
+                    state: {type: string, enum: [evaluating, awaiting_approval, blocked, ready, superseded], description: 'For this image. If only other images block the promotion, it is evaluating'}
+                    short: {type: string, description: 'Why this image has not entered, in a few words, such as "e2e failed" or "waits for api 2.1.0"'}
+                    fix: {type: object, required: [tag, digest], properties: {tag: {type: string}, digest: {type: string}}, description: 'Present if this image fails, and the caller may request the promotion again with this newer one. See "again" of Promotion'}
                     requester: {type: string}
                     since: {type: string, format: date-time}
                     waits_for_you: {type: boolean}

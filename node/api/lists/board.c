@@ -30,6 +30,8 @@
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
+#include <string.h>
+
 /* GET /board: a table with a row for each image and a column for each stage.
  *
  * Repositories of different stages belong to one image if their patterns' wildcards match the same
@@ -99,6 +101,9 @@ static bool add_warning(struct board *board, const struct stage *stage, struct b
     }
     history_check_add_warning(&outcome, cell);
     sentence_restore_details(cell);
+    if (strcmp(outcome.code, "WAS_REJECTED") == 0) {
+        moving_add_rejection(board->moving, &item, cell);
+    }
     json_object_set_new(cell, "is_source_ruled_out", json_boolean(is_ruled_out));
     return is_ruled_out;
 }

@@ -3,7 +3,7 @@
 
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
-import {firstReason, historyWarning, nameOfItem} from './changes.js';
+import {historyWarning, nameOfItem} from './changes.js';
 import {copyable, filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, count, moment} from './formats.js';
@@ -141,7 +141,7 @@ export function briefly(found) {
     return {id, pipeline, kind, to, state, finishes: you?.approval_finishes, what: promotionNames(found),
         withdraws: isWithdrawal(found), warning: historyWarning(gates ?? []),
         warned: (gates ?? []).filter(({type, result}) => result === 'warn' && type !== 'history').map((one) => one.id),
-        channels: [...new Set(tags)].slice(0, 3), reason, requester, created, short: firstReason(gates ?? [])};
+        channels: [...new Set(tags)].slice(0, 3), reason, requester, created, short: found.short};
 }
 
 /* What the reader's approval would do: the mark and the heading of each kind of task. */
@@ -231,9 +231,19 @@ function drawCell(pipeline, stages, row, i) {
         cell?.is_behind && h('div', {class: 'behind'}, mark('wait', `behind ${from}`)),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
             comingChange(one), ' ', one.short, warningLine(one.warning?.text), warnedLine(one.warned))),
-        !promotions.some(({digest}) => digest === currentRelease(source)?.digest) && warningLine(cell?.warning?.text),
+        promotions.map(({id, fix}) => fix &&
+            h('a', {class: 'ask', href: address('again', id)}, 'Request again with ', tagLabel(fix.tag))),
+        !promotions.some(({digest}) => digest === currentRelease(source)?.digest) &&
+            (rejectionLine(source, cell) ?? warningLine(cell?.warning?.text)),
         promotions.length === 0 && !cell?.is_source_ruled_out && askLink(`${pipeline}/${stages[i].name}`, source, cell)
     ];
+}
+
+function rejectionLine(source, cell) {
+    const rejection = cell?.rejection, current = currentRelease(source);
+
+    return rejection && current && warningLine(link(address('promotion', rejection.id),
+        `${versionName(current)} was rejected by ${rejection.by}`, rejection.reason && `: ${rejection.reason}`));
 }
 
 /* "1.0.0 stable", followed by what a rollback takes out of the repository. */

@@ -224,13 +224,13 @@ export const askAll = {
         }
         refuseDowngrades(rows, chosen);
         const items = itemsOfServices(rows, chosen);
-        const [policy, plan] = await Promise.all([get(`pipelines/${part(pipeline)}`), tryOut({pipeline, to, items})]);
+        const plan = await tryOut({pipeline, to, items});
         const unmoved = rows.flatMap((row) =>
             (row.channels ?? []).filter((name) => !included(row).some(({tags}) => tags.includes(name))));
-        const declared = policy.stages.find((one) => one.name === to)?.tags?.channels ?? [];
+        const declared = plan.choices.channels;
 
         return {pipeline, to, changes, chosen, plan, channels: [...new Set([...declared, ...unmoved, ...chosen])],
-            ...await loadTargets(policy, to, place.query, (stage) => trySameItems(place, stage, {to, items, chosen}))};
+            ...await loadTargets(plan, to, place.query, (stage) => trySameItems(place, stage, {to, items, chosen}))};
     },
     draw(request, place) {
         const {changes, chosen, plan, stages = [changes.to], further} = request, rows = promotable(changes);

@@ -10,6 +10,7 @@ import {image} from './image.js';
 import {account, people, person} from './people.js';
 import {pipeline} from './pipeline.js';
 import {promotion} from './promotion.js';
+import {promotionAgain} from './promotion_again.js';
 import {images} from './repositories.js';
 import {repository} from './repository.js';
 import {rollback} from './rollback.js';
@@ -39,6 +40,7 @@ export const VIEWS = {
     pipeline,
     promotion,
     ask,
+    again: promotionAgain,
     rollback,
     stage,
     diff: stageDiff,

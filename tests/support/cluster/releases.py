@@ -100,10 +100,10 @@ class Releases:
     def report(self, digest, context, state="success", url="https://ci.example/7"):
         self.do("POST", "/statuses", {"digest": digest, "context": context, "state": state, "url": url}, user="ci")
 
-    def scan(self, name, digest, found):
+    def scan(self, name, digest, found, team="shop"):
         """Attaches a signed report to each platform of the image in dev."""
-        repository, keys = f"dev/shop/{name}", ("VulnerabilityID", "Severity", "PkgName", "InstalledVersion",
-                                                "FixedVersion")
+        repository, keys = f"dev/{team}/{name}", ("VulnerabilityID", "Severity", "PkgName", "InstalledVersion",
+                                                  "FixedVersion")
         report = {"scanner": {"uri": "pkg:github/aquasecurity/trivy@0.58", "result": {
             "SchemaVersion": 2, "Results": [{"Vulnerabilities": [dict(zip(keys, one)) for one in found]}]}}}
         index = self.cluster.call(1, f"/v2/{repository}/manifests/{digest}", headers={"Accept": caisson.INDEX})
