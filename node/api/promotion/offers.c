@@ -14,6 +14,7 @@
 #include "promotion/plans/plan.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/hold_records.h"
+#include "promotion/record/rejections.h"
 #include "promotion/releases/rollback_preview.h"
 #include "promotion/views/view.h"
 #include "promotion/wording/sentence.h"
@@ -181,6 +182,25 @@ static bool is_there(const struct offers *offers, const struct promotion_item *i
     return is_current;
 }
 
+static void add_rejection(const struct placed_image *image, struct bytes target, json_t *action)
+{
+    struct promotion rejected;
+    json_t *texts;
+
+    if (rejection_load(image->txn, target, &image->digest, &rejected) != OK) {
+        return;
+    }
+    texts = json_pack("{s:o}", "end_reason", view_stored_text(&rejected));
+    promotion_hide_texts(image->exchange, image->txn, &rejected, texts);
+    json_object_set_new(action, "rejection",
+                        json_pack("{s:o, s:o, s:O, s:o}", "id", json_of_text(rejected.id), "by",
+                                  json_of_text(rejection_actor(&rejected)), "reason",
+                                  json_object_get(texts, "end_reason"), "since",
+                                  stamp_json(image->txn, rejected.updated_ms)));
+    json_decref(texts);
+    promotion_destroy(&rejected);
+}
+
 /* Also adds what the target's record has against the image, if that only warns. */
 static bool is_overruled(const struct offers *offers, const struct promotion_item *item,
                          const struct stage *to, json_t *action)
@@ -194,6 +214,9 @@ static bool is_overruled(const struct offers *offers, const struct promotion_ite
     }
     history_check_add_warning(&outcome, action);
     sentence_restore_details(action);
+    if (strcmp(outcome.code, "WAS_REJECTED") == 0) {
+        add_rejection(offers->image, item->target, action);
+    }
     if (is_ruled_out) {
         rule_out(action, "RULED_OUT",
                  json_incref(json_object_get(json_object_get(action, "warning"), "text")));

@@ -3,7 +3,7 @@
 
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
-import {firstReason, historyWarning, nameOfItem} from './changes.js';
+import {historyWarning, nameOfItem} from './changes.js';
 import {filterField} from './controls.js';
 import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} from './elements.js';
 import {ago, code, count} from './formats.js';
@@ -133,7 +133,7 @@ export function briefly(found) {
     return {id, pipeline, kind, to, state, finishes: you?.approval_finishes, what: promotionNames(found),
         withdraws: isWithdrawal(found), warning: historyWarning(gates ?? []),
         warned: (gates ?? []).filter(({type, result}) => result === 'warn' && type !== 'history').map((one) => one.id),
-        channels: [...new Set(tags)].slice(0, 3), reason, requester, created, short: firstReason(gates ?? [])};
+        channels: [...new Set(tags)].slice(0, 3), reason, requester, created, short: found.short};
 }
 
 /* What the reader's approval would do: the mark and the heading of each kind of task. */
@@ -218,6 +218,8 @@ function drawCell(stages, row, i) {
         cell?.is_behind && h('div', {class: 'behind'}, mark('wait', `behind ${from}`)),
         promotions.map((one) => h('a', {class: `coming ${COMING[one.state]}`, href: address('promotion', one.id)},
             comingChange(one), ' ', one.short, warningLine(one.warning?.text), warnedLine(one.warned))),
+        promotions.map(({id, fix}) => fix &&
+            h('a', {class: 'ask', href: address('again', id)}, 'Request again with ', tagLabel(fix.tag))),
         actionsOf(source?.situation, 'promote').filter(({to}) => to === stages[i].name)
             .map((action) => sourceOffer(source.situation, action, cell))
     ];
@@ -243,6 +245,5 @@ function sourceOffer(situation, action, cell) {
     const isShown = !['ARRIVED', 'REQUESTED', 'WITHDRAWN'].includes(action.code) &&
         !cell?.promotions.some(({fix}) => fix?.digest === situation.digest);
 
-    return isShown && [!action.code && warningLine(action.warning?.text),
-        promotionOffer(situation, action, ['Promote ', tagLabel(situation.tag)])];
+    return isShown && promotionOffer(situation, action, ['Promote ', tagLabel(situation.tag)]);
 }

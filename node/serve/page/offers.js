@@ -18,6 +18,8 @@ import {askToWithdraw} from './withdrawals.js';
  * @property {string} [delay]
  * @property {string} [promotion]
  * @property {string} [release]
+ * @property {{text: string}} [warning]
+ * @property {any} [rejection]
  * @property {any} [withdrawal]
  *
  * @typedef {Object} Situation
@@ -33,13 +35,14 @@ import {askToWithdraw} from './withdrawals.js';
  */
 
 /**
- * The actions of a kind, without those for which the reader lacks the permission.
+ * The actions of a kind, without those for which the reader lacks the permission, unless they carry a warning.
  * @param {?Situation | undefined} situation
  * @param {string} kind
  * @returns {Action[]}
  */
 export function actionsOf(situation, kind) {
-    return (situation?.actions ?? []).filter(({action, code}) => action === kind && code !== 'DENIED');
+    return (situation?.actions ?? []).filter(({action, code, warning}) =>
+        action === kind && (code !== 'DENIED' || warning));
 }
 
 /* --- states ---------------------------------------------------------------------------------------------------- */
@@ -86,14 +89,26 @@ function obstacle({to, code, why_not: why = '', promotion: id, withdrawal}) {
 }
 
 /**
+ * What the stage's record has against a promotion that is still possible.
+ * @param {Situation} situation
+ * @param {Action} action
+ */
+function objection({tag}, {warning, rejection}) {
+    return warning && h('span', {class: 'warning wait'}, rejection ? link(address('promotion', rejection.id),
+        `${tag} was rejected by ${rejection.by}`, rejection.reason && `: ${rejection.reason}`) : warning.text);
+}
+
+/**
  * The link that requests a promotion, or the reason why there is none.
  * @param {Situation} situation
  * @param {Action} action
  * @param {any} [text] of the link
  */
 export function promotionOffer(situation, action, text = `Promote to ${action.to}`) {
-    return h('div', {class: 'offer', 'data-to': action.to}, action.code ? obstacle(action)
-        : h('a', {class: 'ask', href: askAddress(situation, action)}, text));
+    const isOpen = !action.code || action.code === 'DENIED';
+
+    return h('div', {class: 'offer', 'data-to': action.to}, isOpen ? objection(situation, action) : obstacle(action),
+        !action.code && h('a', {class: 'ask', href: askAddress(situation, action)}, text));
 }
 
 /**

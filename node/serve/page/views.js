@@ -13,6 +13,7 @@ import {person} from './person.js';
 import {pipeline} from './pipeline.js';
 import {pipelineEditor} from './pipeline_editor.js';
 import {promotion} from './promotion.js';
+import {promotionAgain} from './promotion_again.js';
 import {images} from './repositories.js';
 import {repository} from './repository.js';
 import {rollback} from './rollback.js';
@@ -45,6 +46,7 @@ export const VIEWS = {
     edit: pipelineEditor,
     promotion,
     ask,
+    again: promotionAgain,
     rollback,
     stage,
     diff: stageDiff,

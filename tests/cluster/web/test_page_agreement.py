@@ -188,7 +188,8 @@ def test_the_three_pages_agree(node, open_browser):
         situations = world.situations(role)
         for one in world.random.sample(situations, min(3, len(situations))):
             service, actions = one["repository"].split("/")[-1], [
-                action for action in one["actions"] if action["action"] == "promote" and action.get("code") != "DENIED"]
+                action for action in one["actions"]
+                if action["action"] == "promote" and (action.get("code") != "DENIED" or "warning" in action)]
             page.go(f"#/image/{one['repository']}@{one['digest']}", "main h2", "Contents")
             on_image, back = shown(page, "main"), page.texts(".offer.back")
             page.go(f"#/stage/pages/{one['stage']}?q={service}", "tbody th", service)
