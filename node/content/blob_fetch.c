@@ -18,7 +18,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-constexpr unsigned FETCH_QUEUE_FULL = 512 * 1024;
+/* The bytes that may wait for a slow client. The socket's own buffer keeps its link busy, and a
+ * rollout has hundreds of such clients. */
+constexpr unsigned FETCH_QUEUE_FULL = 128 * 1024;
 
 struct blob_fetch {
     struct blob_answer *answer;
@@ -113,7 +115,7 @@ void blob_fetch_start(struct blob_answer *answer)
 
     PRE(!answer->local_only);
     if (!exchange_make_room(answer->exchange,
-                            size < BLOB_CHECKED_MAX ? (size_t)size : BLOB_CHECKED_MAX)) {
+                            size <= BLOB_CHECKED_MAX ? (size_t)size : FETCH_QUEUE_FULL)) {
         blob_answer_over(answer);
         return;
     }
