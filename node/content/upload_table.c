@@ -1,5 +1,5 @@
-/* The sessions are a linear list: there are at most a few hundred, and the disk writes of each cost
- * more than a search. */
+/* The sessions are a linear list: there are at most a few thousand, and the disk writes of each
+ * cost more than a search. */
 
 #include "node/content/upload_table.h"
 
@@ -9,6 +9,7 @@
 #include "base/list.h"
 #include "base/memory.h"
 #include "base/piece.h"
+#include "base/shares.h"
 #include "node/content/upload_accounts.h"
 #include "node/content/uploads.h"
 #include "store/blobs/upload.h"
@@ -18,7 +19,7 @@
 
 /* Dropped for each new upload, so that no request has to drop all of them. */
 constexpr int DROPPED_AT_ONCE = 2;
-/* The most unfinished uploads of one user, as a multiple of uploads->per_actor. */
+/* Each user may have this multiple of uploads->per_actor unfinished. */
 constexpr unsigned OPEN_FACTOR = 10;
 
 struct session *session_make(struct uploads *uploads, const char *uuid, struct bytes repository,
@@ -231,6 +232,14 @@ static const struct upload_account *largest_account(const struct uploads *upload
     return largest;
 }
 
+/* All jobs of a company may share one account, so by default it may use what the others leave. */
+static bool has_too_many(const struct uploads *uploads, const struct upload_account *account)
+{
+    return account->begun > OPEN_FACTOR * uploads->per_actor &&
+           (uploads->is_per_actor_stated ||
+            !share_fits(uploads->total_max, uploads->n - 1, account->begun - 1, 1));
+}
+
 bool uploads_make_place(const struct session *session)
 {
     struct uploads *uploads = session->uploads;
@@ -245,7 +254,7 @@ bool uploads_make_place(const struct session *session)
         }
         session_drop(idle);
     }
-    if (account != NULL && account->begun > OPEN_FACTOR * uploads->per_actor) {
+    if (account != NULL && has_too_many(uploads, account)) {
         return false;
     }
     if (uploads->n <= uploads->total_max || uploads_drop_copy(uploads)) {

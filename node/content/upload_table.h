@@ -23,6 +23,7 @@ struct uploads {
     uv_loop_t *loop;
     uint64_t self, idle_ms, abandoned_ms, free_min, bytes_per_actor;
     unsigned per_actor;
+    bool is_per_actor_stated;
     size_t total_max;
     char name[64];
     uv_mutex_t lock;
@@ -57,8 +58,8 @@ void session_charge(struct session *session, uint64_t bytes);
 
 /* Make room for a new session, which is already linked: drop abandoned uploads of a user who has
  * more than per_actor. If the whole table is full, call uploads_drop_copy(); if there is no such
- * copy, drop the longest idle upload of the user with the most uploads. False: the user has ten
- * times per_actor that are not abandoned, or the table is full and nothing can be dropped. */
+ * copy, drop the longest idle upload of the user with the most uploads. False: the user has too
+ * many that are not abandoned, or the table is full and nothing can be dropped. */
 bool uploads_make_place(const struct session *session);
 /* Drop an abandoned copy of another node's upload: that node may have dropped the upload without
  * telling, and otherwise sends the copy again. False: there is none. */

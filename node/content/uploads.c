@@ -94,6 +94,7 @@ struct uploads *uploads_open(const struct uploads_options *options)
                                                       : UPLOADS_ABANDONED_MS;
     uploads->free_min = options->free_min > 0 ? options->free_min : UPLOADS_FREE_MIN;
     uploads->per_actor = options->per_actor > 0 ? options->per_actor : UPLOADS_PER_ACTOR;
+    uploads->is_per_actor_stated = options->per_actor > 0;
     uploads->bytes_per_actor = options->bytes_per_actor;
     uploads->total_max = options->total > 0 ? options->total : UPLOADS_TOTAL_MAX;
     snprintf(uploads->name, sizeof uploads->name, "%s", options->name);

@@ -50,8 +50,9 @@ struct uploads_options {
      * its user starts more uploads or disk space is low. 0 means UPLOADS_ABANDONED_MS. */
     uint64_t abandoned_ms;
     uint64_t free_min; /* The free bytes that new uploads require. 0 means UPLOADS_FREE_MIN. */
-    /* The number of open uploads that a user may have before abandoned ones are removed. 0 means
-     * UPLOADS_PER_ACTOR. */
+    /* The number of open uploads that a user may have before abandoned ones are removed. At ten
+     * times as many, new ones are refused. 0 means UPLOADS_PER_ACTOR, and that new ones are refused
+     * only beyond the user's share of the total (base/shares.h). */
     unsigned per_actor;
     /* The limit in bytes for one user's unfinished uploads on this disk. 0 means three quarters
      * of the space that would be free without them, so that some space always remains for other

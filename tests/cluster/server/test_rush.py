@@ -31,25 +31,56 @@ def test_one_password_is_hashed_once_for_all(cluster):
         assert {answer.status for answer in answers} == {status}
 
 
-@pytest.mark.parametrize("size, algorithm", ((900_000, "sha256"), (5_000_000, "sha256"), (5_000_000, "sha512")))
-def test_clients_of_a_layer_share_one_transfer(cluster, size, algorithm):
+def layer_that_a_node_lacks(cluster, layer, algorithm="sha256"):
+    """Returns its digest, a function that finds its two holders, and the third node."""
     setting = {"repositories": "rush/**", "copies": 2, "write_quorum": 2}
     caisson.expect(cluster.call(1, "/api/v1/settings", "PUT", setting), 200)
-    layer = os.urandom(size)
     digest = f"{algorithm}:{hashlib.new(algorithm, layer).hexdigest()}"
     caisson.expect(cluster.call(1, f"/v2/rush/app/blobs/uploads/?digest={digest}", "POST", layer), 201)
 
     def two_holders():
         found = {node for node in (1, 2, 3) if any(cluster.data_dir(node).rglob(digest[7:]))}
         return len(found) == 2 and cluster.status(1)["misplaced"] == 0 and found
-    holders = caisson.wait_until(two_holders, 60, "two nodes have the layer")
-    node, = {1, 2, 3} - holders
+    node, = {1, 2, 3} - caisson.wait_until(two_holders, 60, "two nodes have the layer")
     cluster.wait_same_state()
+    return digest, two_holders, node
+
+
+@pytest.mark.parametrize("size, algorithm", ((900_000, "sha256"), (5_000_000, "sha256"), (5_000_000, "sha512")))
+def test_clients_of_a_layer_share_one_transfer(cluster, size, algorithm):
+    layer = os.urandom(size)
+    digest, two_holders, node = layer_that_a_node_lacks(cluster, layer, algorithm)
+    holders = {1, 2, 3} - {node}
     before = sum(map(cluster.bytes_read, holders))
     assert all(answer.body == layer for answer in ask_at_once(cluster, node, 40, f"/v2/rush/app/blobs/{digest}"))
     assert sum(map(cluster.bytes_read, holders)) - before < 10 * size
     caisson.wait_until(lambda: not any(cluster.data_dir(node).glob("**/uploads/*")), 30, "the file is deleted")
     assert two_holders() == holders
+
+
+@pytest.mark.slow
+def test_slow_ranges_need_little_memory_at_a_node_without_a_copy(fresh_cluster):
+    """A node with 256 MiB has 16 MiB for the responses that wait for their clients."""
+    cluster = fresh_cluster(extra="workers: 1\n", before=("prlimit", f"--rss={256 << 20}"))
+    layer, size = os.urandom(12_000_000), 8_000_000
+    digest, _, node = layer_that_a_node_lacks(cluster, layer)
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(Client(cluster, node, receive_buffer=4096)) for _ in range(60)]
+        for client in clients:
+            client.head("GET", f"/v2/rush/app/blobs/{digest}", Range=f"bytes=1-{size}")
+            assert client.sock.recv(12, socket.MSG_PEEK) == b"HTTP/1.1 206"
+        assert clients[0].answer("GET").body == layer[1:size + 1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("extra, accepted", (("", 1200), ("uploads_per_user: 5\n", 50)))
+def test_one_account_may_open_the_uploads_that_others_leave(fresh_cluster, extra, accepted):
+    cluster = fresh_cluster(nodes=1, extra=extra)
+    with Client(cluster, 1) as client:
+        def begin():
+            client.head("POST", "/v2/rush/app/blobs/uploads/", Content_Length=0)
+            return client.answer().status
+        assert [begin() for _ in range(1200)].count(202) == accepted
 
 
 @pytest.mark.slow
