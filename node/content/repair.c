@@ -547,6 +547,21 @@ static bool has_setback(const struct repair *repair, const struct digest *digest
     return false;
 }
 
+/* The file of collected content would arrive after its drop, and stay until the deleter's slow walk
+ * finds it. */
+static bool is_still_known(const struct repair_fetch *fetch)
+{
+    const struct fetch_slot *slot = container_of(fetch, struct fetch_slot, fetch);
+    struct blob_record record;
+    struct catalog_txn txn;
+    bool is_known;
+
+    catalog_read(slot->repair->worker->catalog, &txn);
+    is_known = catalog_blob(&txn, &fetch->digest, &record) == OK;
+    catalog_read_end(&txn);
+    return is_known;
+}
+
 static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes)
 {
     struct fetch_slot *slot = container_of(fetch, struct fetch_slot, fetch);
@@ -556,7 +571,7 @@ static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes
     repair->n_busy--;
     uv_mutex_lock(&repair->lock);
     repair->status.fetched += error == OK;
-    repair->status.failed += error != OK && !fetch->is_put_off;
+    repair->status.failed += error != OK && !fetch->is_put_off && !fetch->is_needless;
     repair->status.fetched_bytes += bytes;
     uv_mutex_unlock(&repair->lock);
     if (error == OK) {
@@ -564,7 +579,7 @@ static void slot_cb(struct repair_fetch *fetch, enum error error, uint64_t bytes
                            fetch->as_of_ms);
     } else if (fetch->is_put_off) {
         repair_request_pushed(repair, &fetch->digest);
-    } else {
+    } else if (!fetch->is_needless) {
         report_fetch_failure(repair, fetch, error);
         pause_after_failure(repair, &fetch->digest);
     }
@@ -723,6 +738,7 @@ static void repair_begin(struct repair *repair, const struct want *want)
     repair->slots[i].fetch.size = blob.size;
     repair->slots[i].fetch.has_object = has_object;
     repair->slots[i].fetch.can_wait = can_wait;
+    repair->slots[i].fetch.is_wanted = is_still_known;
     repair->slots[i].fetch.limit = limit_of(repair, want);
     repair->n_busy++;
     periodic_begin(&repair->job);

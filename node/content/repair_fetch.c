@@ -114,8 +114,13 @@ static void fetch_append_cb(struct upload *, void *data, enum error error, const
     fetch->is_appending = false;
     piece_queue_skip(&fetch->pending, piece_queue_first(&fetch->pending).size);
     if (error != OK) {
-        fetch->status = error;
         fetch->write_failure = *why;
+    } else if (!fetch->is_wanted(fetch)) {
+        fetch->is_needless = true;
+        error = ERROR_NOT_FOUND;
+    }
+    if (error != OK) {
+        fetch->status = error;
         fetch_discard(fetch);
         if (fetch->is_asking) {
             peer_cancel(&fetch->request);
@@ -345,6 +350,7 @@ void repair_fetch_start(struct repair_fetch *fetch, struct worker *worker,
                                    .size = fetch->size,
                                    .has_object = fetch->has_object,
                                    .can_wait = fetch->can_wait,
+                                   .is_wanted = fetch->is_wanted,
                                    .digest = *digest,
                                    .worker = worker,
                                    .cb = cb};

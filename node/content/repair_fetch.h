@@ -25,9 +25,12 @@ struct repair_fetch {
     uint64_t size;                /* The content's size, which the owner also sets. */
     bool has_object;              /* The same: if no holder gives it, the bucket may. */
     bool can_wait;                /* The same: fetch_can_wait(). */
-    bool is_put_off;              /* It ended, but is likely to succeed in a moment. */
-    struct reason write_failure;  /* Why it ended, if this node's disk is to blame; else empty. */
-    struct reason peer_failure;   /* Why the last request was interrupted; else empty. */
+    /* The same: it is asked after each write to the disk, and false ends the fetch. */
+    bool (*is_wanted)(const struct repair_fetch *fetch);
+    bool is_put_off;             /* It ended, but is likely to succeed in a moment. */
+    bool is_needless;            /* It ended because it was no longer wanted. */
+    struct reason write_failure; /* Why it ended, if this node's disk is to blame; else empty. */
+    struct reason peer_failure;  /* Why the last request was interrupted; else empty. */
     struct digest digest;
     uint64_t received; /* Bytes received so far, by earlier fetches too. */
     uint64_t as_of_ms; /* After success: the time from which this node has it. */

@@ -11,6 +11,7 @@ import time
 import pytest
 
 import caisson
+import command
 from command import admin_env
 
 PUSHES = int(os.environ.get("CAISSON_COLLECTION_PUSHES", "0"))
@@ -349,3 +350,21 @@ def test_status_tells_what_is_due_and_why_it_stays(fresh_cluster, run):
     assert cluster.call(1, f"/v2/gc-told/b/blobs/{digest}", "DELETE").status == 202
     would_go = cluster.call(2, "/api/v1/gc/preview").json()
     assert (would_go["links"], would_go["blobs"]) == (1, 0), would_go
+
+
+@pytest.mark.long
+def test_a_layer_that_is_collected_on_its_way_stays_on_no_disk(fresh_cluster):
+    cluster, size = fresh_cluster(extra="repair_rate: 3MiB\n"), 24 << 20
+
+    def sizes():
+        """Of the large files on each disk, whole or not."""
+        return [sum(path.stat().st_size for part in ("blobs", "uploads")
+                    for path in (cluster.data_dir(node) / part).rglob("*") if path.is_file()) >> 21 << 21
+                for node in (1, 2, 3)]
+    cluster.push_blob(1, "model", os.urandom(size))
+    caisson.wait_until(lambda: 0 < min(sizes()) < size / 2, 20, "the third copy is on its way")
+    command.run(cluster, "repository", "delete", "model", "--yes")
+    command.run(cluster, "gc", "run", "--now", "--yes")
+    caisson.wait_until(lambda: not any(sizes()), 20, "no disk has the layer")
+    assert "repair" not in "".join(line for node in (1, 2, 3) for line in cluster.log(node).splitlines()
+                                   if "WARN" in line.upper())

@@ -35,6 +35,11 @@ static void download_start(struct worker *, struct cold_fetch *request)
     download = request;
 }
 
+static bool is_wanted(const struct repair_fetch *)
+{
+    return true;
+}
+
 static void open_node(void)
 {
     static struct cold cold = {.fetch = download_start};
@@ -42,7 +47,7 @@ static void open_node(void)
     scripted_log_open("---");
     scripted.content.cold = &cold;
     limit = (struct transfer_limit){};
-    fetch = (struct repair_fetch){.limit = &limit, .parts = &parts};
+    fetch = (struct repair_fetch){.limit = &limit, .parts = &parts, .is_wanted = is_wanted};
     download = NULL;
     result.n = 0;
 }
