@@ -4570,6 +4570,7 @@ paths:
       x-caisson-right: pull
       parameters:
         - {name: wait, in: query, schema: {type: integer, maximum: 60}, description: Seconds to wait until it is closed}
+        - {name: marker, in: query, schema: {type: string}, description: 'The marker of an earlier response. The wait also ends when the promotion has another one'}
         - {name: watch, in: query, schema: {type: string}, description: "1: send a server-sent event for each change until it is closed"}
       responses:
         '200':
@@ -7704,6 +7705,7 @@ components:
       type: object
       required: [id, pipeline, from, to, kind, state, requester, plan_hash, items, approvals]
       properties:
+        marker: {type: string, description: 'Present in a response about one open promotion. It changes with its plan, its approvals and the results of its gates'}
         id: {type: string}
         kind: {type: string, enum: [promote, rollback, sync, automatic, import]}
         plan_number: {type: integer, description: 'While it is open: 1 for its first plan, and one more for each new plan'}

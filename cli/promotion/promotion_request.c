@@ -2,18 +2,21 @@
 
 #include "base/clock.h"
 #include "base/controls.h"
+#include "base/digest.h"
 #include "base/json.h"
 #include "base/random.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
+#include "cli/options.h"
 #include "cli/progress.h"
 #include "cli/promotion/ids.h"
 #include "cli/promotion/linked.h"
 #include "cli/promotion/plan_items.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "cli/terminal.h"
 #include "promotion/views/linked_view.h"
 
 #include <stdio.h>
@@ -25,6 +28,7 @@
 
 constexpr int RETRY_MS = 15000;
 constexpr int POLL_US = 500000;
+constexpr uint64_t LONG_POLL_S = 25; /* Below the timeouts of load balancers. */
 constexpr int QUICK_US = 50000;
 constexpr int QUICK_POLLS = 20;  /* For receipts, which usually take moments. */
 constexpr int LAYERS_MS = 60000; /* Without --wait: for the next layer from the bucket. */
@@ -162,12 +166,26 @@ static bool report_block(const json_t *promotion)
     return gate != NULL;
 }
 
+/* Reads the promotion again. The node holds the request until something changes, unless
+ * it has given no marker or the time is nearly up. The result is as for cli_request(). */
+static int read_again(const struct cli_client *client, const json_t *promotion, uint64_t left_ms,
+                      struct cli_call call, struct cli_reply *reply)
+{
+    const char *marker = cli_text(promotion, "marker");
+    const bool has_marker = cli_is_plain(marker, "", DIGEST_HEX_MAX);
+    uint64_t most_s = terminal_has_status() ? 1 : LONG_POLL_S; /* The status line has a clock. */
+    uint64_t wait_s = left_ms / 1000 < most_s ? left_ms / 1000 : most_s;
+
+    call.path = CLI_PATH("/api/v1/promotions/%s?wait=%llu&marker=%s", cli_text(promotion, "id"),
+                         (unsigned long long)(has_marker ? wait_s : 0), has_marker ? marker : "");
+    return cli_request(client, &call, reply);
+}
+
 /* Poll while that is worth it, until the time is up. *promotion is replaced by the latest
  * document. Returns false if the last poll failed, so that this document may be outdated. */
 static bool wait_for(const struct cli_client *client, uint64_t wait_ms, json_t **promotion)
 {
-    const char *path = CLI_PATH("/api/v1/promotions/%s", cli_text(*promotion, "id"));
-    uint64_t began_ms = clock_monotonic_ms();
+    uint64_t began_ms = clock_monotonic_ms(), asked_ms = 0;
     unsigned n_quick = 0;
     bool has_failed = false, has_told = false, is_current = true;
 
@@ -175,18 +193,25 @@ static bool wait_for(const struct cli_client *client, uint64_t wait_ms, json_t *
         return true;
     }
     while (is_worth_waiting(*promotion) && clock_monotonic_ms() - began_ms < wait_ms) {
-        struct cli_call call = {.method = "GET", .path = path, .is_repeated = has_failed};
+        struct cli_call call = {.method = "GET", .is_repeated = has_failed};
         const char *waits = lacks_receipts(*promotion) ? "its receipts"
                                                        : CLI_PROMOTION_WAITS(*promotion);
         struct cli_reply reply;
+        uint64_t left_ms;
 
         has_told = has_told || report_block(*promotion);
         progress_wait(began_ms, "%.*s is waiting for %s", CLI_ID_SHORT, cli_text(*promotion, "id"),
                       waits[0] != '\0' ? waits : "its commit");
-        usleep(wait_ms < POLL_US / 1000 || (lacks_receipts(*promotion) && n_quick++ < QUICK_POLLS)
-                   ? QUICK_US
-                   : POLL_US);
-        has_failed = cli_request(client, &call, &reply) != CLI_OK;
+        /* A request that the node has held needs no pause after it. */
+        if (asked_ms == 0 || clock_monotonic_ms() - asked_ms < POLL_US / 1000) {
+            usleep(wait_ms < POLL_US / 1000 ||
+                           (lacks_receipts(*promotion) && n_quick++ < QUICK_POLLS)
+                       ? QUICK_US
+                       : POLL_US);
+        }
+        asked_ms = clock_monotonic_ms();
+        left_ms = asked_ms - began_ms < wait_ms ? wait_ms - (asked_ms - began_ms) : 0;
+        has_failed = read_again(client, *promotion, left_ms, call, &reply) != CLI_OK;
         is_current = !has_failed && reply.status == 200 && reply.body != NULL;
         if (is_current) {
             json_decref(*promotion);

@@ -8,6 +8,7 @@
 #include "base/failpoint.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "base/pack.h"
 #include "node/access/decision.h"
 #include "node/api/promotion/again.h"
 #include "node/api/promotion/body.h"
@@ -42,6 +43,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+constexpr size_t MARKER_FACTS_MAX = 64 * 1024;
 constexpr int COMMITS_MAX = 5;       /* Commits are repeated if the plan has changed. */
 constexpr int LAYERS_MS = 10000;     /* How long a change waits for layers, unless it has a wait. */
 constexpr int CHECK_MS = 500;        /* A check of the files gets at least this long. */
@@ -297,6 +299,40 @@ static void add_details(const struct promotion_call *call, struct catalog_txn *t
     pipeline_release(pipeline);
 }
 
+/* A text that changes with the promotion's plan and with the results of its gates. It says nothing
+ * about their details, which the caller may not see. */
+static void write_marker(const struct promotion *promotion, const struct evaluation *evaluation,
+                         char out[DIGEST_HEX_MAX])
+{
+    struct digest digest;
+    struct buffer facts;
+
+    buffer_init(&facts, MARKER_FACTS_MAX);
+    pack_digest(&facts, &promotion->plan_hash);
+    pack_uint(&facts, promotion->n_approvals);
+    for (size_t i = 0; i < evaluation->n_gates; i++) {
+        pack_uint(&facts, evaluation->gates[i].result);
+        pack_bool(&facts, evaluation->gates[i].is_by_scanner);
+        pack_string(&facts, bytes_of_string(evaluation->gates[i].code));
+    }
+    digest_of(DIGEST_SHA256, buffer_view(&facts), &digest);
+    buffer_release(&facts);
+    digest_format_hex(&digest, out);
+    out[MARKER_SIZE] = '\0';
+}
+
+/* Does the request name the marker of an earlier answer, and has that changed? */
+static bool has_news(const struct promotion_call *call, const struct observation *seen)
+{
+    char marker[DIGEST_HEX_MAX];
+
+    if (call->marker[0] == '\0') {
+        return false;
+    }
+    write_marker(&seen->promotion, &seen->evaluation, marker);
+    return strcmp(marker, call->marker) != 0;
+}
+
 void promotion_call_write_answer(struct promotion_call *call, struct catalog_txn *txn,
                                  const struct promotion *promotion,
                                  const struct evaluation *evaluation)
@@ -310,6 +346,12 @@ void promotion_call_write_answer(struct promotion_call *call, struct catalog_txn
         add_identical(txn, promotion, document);
     }
     add_repetition(call, document);
+    if (promotion->state == PROMOTION_OPEN && !call->body.is_dry_run) {
+        char marker[DIGEST_HEX_MAX];
+
+        write_marker(promotion, evaluation, marker);
+        json_object_set_new(document, "marker", json_string(marker));
+    }
     if (call->body.is_dry_run) {
         json_object_set_new(document, "dry_run", json_true());
         json_object_del(document, "id");
@@ -483,7 +525,7 @@ static uint64_t sleep_deadline_ms(const struct promotion_call *call, const struc
 {
     const struct evaluation *evaluation = &seen->evaluation;
 
-    if (call->observer.is_over) {
+    if (call->observer.is_over || has_news(call, seen)) {
         return 0;
     }
     if (call->kind != CALL_GET &&

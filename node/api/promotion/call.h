@@ -71,6 +71,8 @@ typedef void (*promotion_call_step)(struct promotion_call *call);
 typedef void (*promotion_call_applied)(struct promotion_call *call, enum error error,
                                        const struct command_result *result);
 
+constexpr size_t MARKER_SIZE = 16;
+
 struct promotion_call {
     struct exchange *exchange;
     enum promotion_call_kind kind;
@@ -78,6 +80,7 @@ struct promotion_call {
     uint64_t deadline_ms;           /* Monotonic; how long to wait for an open promotion. */
     struct linked_call *linked;     /* NULL unless the call is about a list of promotions. */
     bool is_repeat;                 /* The call repeats an earlier one, and changes nothing. */
+    char marker[MARKER_SIZE + 1];   /* A GET waits only while the promotion has this one, if any. */
     /* Create. */
     struct promotion_body body;
     struct fetching *fetching;        /* While FETCHING. */

@@ -357,7 +357,7 @@ void promotion_post(struct exchange *exchange)
 void promotion_get(struct exchange *exchange)
 {
     struct promotion_call *call;
-    struct bytes watch;
+    struct bytes watch, marker;
     uint64_t wait_s;
 
     if (exchange_query(exchange, "watch", 0, &watch) && !bytes_equal_string(watch, "0") &&
@@ -370,5 +370,8 @@ void promotion_get(struct exchange *exchange)
     }
     call = promotion_call_make(exchange, CALL_GET);
     call->deadline_ms = clock_monotonic_ms() + wait_s * 1000;
+    if (exchange_query(exchange, "marker", 0, &marker)) {
+        snprintf(call->marker, sizeof call->marker, BYTES_FMT, BYTES_ARG(marker));
+    }
     promotion_call_read(call, promotion_call_evaluate);
 }

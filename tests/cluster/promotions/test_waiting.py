@@ -1,12 +1,16 @@
 """Requests that wait for a promotion share its evaluations, and only a change that matters wakes them."""
+import concurrent.futures
 import contextlib
 import json
 import re
+import select
 import socket
+import time
 
 import pytest
 
 import caisson
+import command
 from connections import Client
 from pipelines import PROMOTIONS, ask, new_name, put_pipeline, two_stages
 
@@ -70,6 +74,39 @@ def test_a_request_that_waits_commits_when_the_time_of_its_gate_has_come(node):
     name = put_pipeline(node, two_stages(new_name(), [{"id": "soak", "type": "soak", "min": "1s"}]))
     node.push_image(1, f"dev/{name}/web", "1.0", name)
     assert ask(node, 1, name, "dev", "test", "1.0", wait=8).json()["state"] == "committed"
+
+
+def test_a_wait_with_a_marker_ends_when_a_gate_changes(node):
+    with contextlib.closing(Waited(node, CHECK)) as waited, Client(node, 1) as client:
+        path = f"{PROMOTIONS}/{waited.id}"
+        marker = node.call(1, path).json()["marker"]
+        client.head("GET", f"{path}?wait=60&marker={marker}")
+        assert not select.select([client.sock], [], [], 0.3)[0]
+        report = {"digest": waited.digest, "context": "e2e", "state": "failure"}
+        caisson.expect(node.call(1, "/api/v1/statuses", "POST", report), 201)
+        began, blocked = time.monotonic(), client.answer("GET").json()
+        assert blocked["state"] == "blocked" and blocked["marker"] != marker
+        # A change between two requests is not missed.
+        assert node.call(1, f"{path}?wait=60&marker={marker}").json()["marker"] == blocked["marker"]
+        caisson.expect_within(began, 10)
+
+
+@pytest.mark.slow
+def test_a_job_that_waits_does_not_poll(node):
+    def requests():
+        return sum(map(float, re.findall(r"^caisson_http_requests_total\S* (\S+)$",
+                                         node.call(1, "/metrics").body.decode(), re.M)))
+    name = put_pipeline(node, two_stages(new_name(), [CHECK]))
+    digest = node.push_image(1, f"dev/{name}/web", "1.0", name)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        job = pool.submit(command.run, node, "promote", f"dev/{name}/web:1.0", "--wait", node=1)
+        caisson.wait_until(lambda: node.call(1, f"{PROMOTIONS}?pipeline={name}").json()["promotions"], 20, "a request")
+        before = requests()
+        caisson.let_pass(4)
+        assert requests() - before <= 3
+        report = {"digest": digest, "context": "e2e", "state": "success"}
+        caisson.expect(node.call(1, "/api/v1/statuses", "POST", report), 201)
+        job.result(10)
 
 
 def test_a_waiter_that_hangs_up_waits_no_longer(node):
