@@ -97,7 +97,7 @@ function noPipeline(mayCreate) {
 
 async function loadVersions(name, query) {
     const {q, last} = query;
-    const [matrix, waiting] = await Promise.all([get('board', {pipeline: name, q, n: 100, last}),
+    const [matrix, waiting] = await Promise.all([get('board', {pipeline: name, q, n: 50, last}),
         loadOpenPromotions({pipeline: name, waits_for: 'me'})]);
 
     return {matrix, waiting};
@@ -105,7 +105,7 @@ async function loadVersions(name, query) {
 
 /* The newest open promotions that match the query. */
 export async function loadOpenPromotions(query) {
-    const {promotions, last} = await get('promotions', {...query, state: 'open', order: 'newest', n: TASKS_SHOWN});
+    const {promotions, last} = await get('promotions', {state: 'open', order: 'newest', n: TASKS_SHOWN, ...query});
 
     return {list: promotions.map(briefly), isMore: Boolean(last)};
 }

@@ -7,7 +7,7 @@ import {filterField} from './controls.js';
 import {empty, h, nextPage, section} from './elements.js';
 import {pipelineFreezes} from './holds.js';
 
-const BOARDS_SHOWN = 10, SERVICES_SHOWN = 20;
+const BOARDS_SHOWN = 10, SERVICES_SHOWN = 20, BLOCKED_SHOWN = 25;
 const BOARDS_SEARCHED = 50; /* Each takes a request. */
 
 /* Returns the next pipelines in which the reader sees a service. */
@@ -32,12 +32,12 @@ async function loadBoards(pipelines, q, after) {
  * @param {Object<string, string>} query
  */
 export async function loadOverview(pipelines, {q, last}) {
-    const [waiting, open, shown] = await Promise.all([loadOpenPromotions({waits_for: 'me'}), loadOpenPromotions({}),
-        loadBoards(pipelines, q, last)]);
+    const [waiting, blocked, shown] = await Promise.all([loadOpenPromotions({waits_for: 'me'}),
+        loadOpenPromotions({state: 'blocked', n: BLOCKED_SHOWN}), loadBoards(pipelines, q, last)]);
     const isTask = new Set(waiting.list.map(({id}) => id));
 
-    return {waiting, ...shown, isMoreOpen: open.isMore,
-        blocked: open.list.filter(({id, state}) => state === 'blocked' && !isTask.has(id))};
+    return {waiting, ...shown, isMoreBlocked: blocked.isMore,
+        blocked: blocked.list.filter(({id}) => !isTask.has(id))};
 }
 
 function drawBoard({pipeline: {name, document: rules, change_waits: changeWaits}, matrix}, q) {
@@ -52,14 +52,15 @@ function drawBoard({pipeline: {name, document: rules, change_waits: changeWaits}
  * @param {any} overview from loadOverview()
  * @param {import('./addresses.js').Place} place
  */
-export function drawOverview({waiting, blocked, isMoreOpen, boards, last}, place) {
+export function drawOverview({waiting, blocked, isMoreBlocked, boards, last}, place) {
     const {q} = place.query;
 
     return h('div', {class: 'overview'},
         waitingForYou(waiting),
-        (blocked.length > 0 || isMoreOpen) && section('Blocked',
+        (blocked.length > 0 || isMoreBlocked) && section('Blocked',
             blocked.length > 0 && h('div', {class: 'tasks bad'}, h('ul', {class: 'todo'}, blocked.map(task))),
-            isMoreOpen && h('p', {class: 'after soft'}, 'Older promotions may also be blocked. See the stages below.')),
+            isMoreBlocked &&
+                h('p', {class: 'after soft'}, 'Older promotions may also be blocked. See the stages below.')),
         h('div', {class: 'after'}, filterField(place, 'Filter services by name')),
         boards.map((one) => drawBoard(one, q)),
         boards.length === 0 && !last && (q ? empty('No service matches', 'Try a shorter part of its name.')

@@ -159,6 +159,10 @@ def test_a_team_holds_its_own_repositories(shop, open_browser):
     agree(page, "Lift")
 
     page.go("#/stage/shop/prod", "h1", "prod")
+    assert "Freeze" not in page.texts("main button"), "a freeze of the team's repositories would stop nothing there"
+    shop.do("PUT", "/pipelines/mixed", {"pipeline": "mixed", "stages": [
+        {"name": "dev", "repos": "mixed-dev/**"}, {"name": "prod", "repos": "mixed-prod/**"}]})
+    page.go("#/stage/mixed/prod", "h1", "prod")
     ask(page, "Freeze", "Open promotions")
     page.press("dialog option", "*/team/**")
     page.fill("reason", "stocktaking", "dialog")
@@ -167,6 +171,7 @@ def test_a_team_holds_its_own_repositories(shop, open_browser):
     ask(page, "Lift the freeze", "in */team/**")
     agree(page, "Lift")
     assert not shop.do("GET", "/holds")["holds"]
+    shop.do("DELETE", "/pipelines/mixed", None, 204)
 
 
 def test_the_trail_is_filtered_and_exported(shop, open_browser, tmp_path):

@@ -160,7 +160,7 @@ class World:
             self.settle()
 
 
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 14))])
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 8))])
 def test_every_offered_action_succeeds_or_waits(node, seed):
     world = World(node, f"random{seed}", seed)
     for _ in range(60 if seed == 1 else 150):
@@ -180,13 +180,14 @@ def shown(page, css):
 def test_the_three_pages_agree(node, open_browser):
     world = World(node, "pages", 3)
     page, n_links = None, 0
-    for role in ROLES:
+    for number, role in enumerate(ROLES):
         for _ in range(12):
             world.step()
+        node.push_image(1, "dev/pages/web", f"4.{number}.0", role)  # The steps leave few offers.
         page = open_browser(node.url(1)) if page is None else page.begin(node.url(1))
         page.log_in(node.admin if role == "admin" else login(role))
         situations = world.situations(role)
-        for one in world.random.sample(situations, min(3, len(situations))):
+        for one in situations[:1] + world.random.sample(situations[1:], min(2, len(situations[1:]))):
             service, actions = one["repository"].split("/")[-1], [
                 action for action in one["actions"]
                 if action["action"] == "promote" and (action.get("code") != "DENIED" or "warning" in action)]

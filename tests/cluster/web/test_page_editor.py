@@ -24,7 +24,9 @@ def new_pipeline(shop, name, soak="1h", **more):
 
 
 def typed(page):
-    return page.until("textarea").get_property("value")
+    """Finds and reads the field in one step, because a redraw replaces it."""
+    page.until("textarea")
+    return page.script("return document.querySelector('textarea').value")
 
 
 def retype(page, old, new):

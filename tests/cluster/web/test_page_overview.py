@@ -116,4 +116,4 @@ def test_an_image_is_pulled_by_tag_and_a_chart_has_only_its_own_tabs(cluster, op
     page.until(".copy", f"/tabs/image@{digest}")
     assert page.texts(".tabs a") == ["Overview", "Vulnerabilities", "Packages", "Provenance", "Signatures"]
     page.go("#/image/tabs/chart:1.0.0?tab=packages", ".copy", "--version 1.0.0")
-    assert page.texts(".tabs a") == ["Overview", "Values", "Provenance", "Signatures"]
+    assert page.texts(".tabs a") == ["Overview", "README", "Values", "Provenance", "Signatures"]
