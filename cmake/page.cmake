@@ -4,6 +4,16 @@ cmake_minimum_required(VERSION 4.4)
 #   cmake -DFOLDER=node/serve/page -DOUTPUT=page.html -P cmake/page.cmake
 # The texts of its style and scripts replace these lines in page.html.
 file(READ ${FOLDER}/page.html page)
+
+# Removes the indentation, and the comments that fill or end a line. They would be a quarter of what browsers load. So a
+# template literal must not depend on the indentation of its lines.
+function(strip name)
+    string(REGEX REPLACE "\n */\\*[^*]*\\*+([^/*][^*]*\\*+)*/" "" text "\n${${name}}")
+    string(REGEX REPLACE " +/\\* [^*\n]*\\*/\n" "\n" text "${text}")
+    string(REGEX REPLACE "\n[ \n]+" "\n" text "${text}")
+    set(${name} "${text}" PARENT_SCOPE)
+endfunction()
+
 set(style "")
 string(REGEX MATCHALL "[a-z_]+\\.css" names "${page}")
 foreach(name IN LISTS names)
@@ -11,6 +21,7 @@ foreach(name IN LISTS names)
     string(APPEND style "${text}")
     string(REPLACE "<link rel=\"stylesheet\" href=\"${name}\">\n" "" page "${page}")
 endforeach()
+strip(style)
 string(REPLACE "</head>" "<style>${style}</style>\n</head>" page "${page}")
 
 # The scripts are modules, so that tools can check them. Joined, they share one scope: their
@@ -25,8 +36,7 @@ foreach(name IN LISTS names)
 endforeach()
 string(REGEX REPLACE "\nimport {[^}]*} from '[^']*';" "" script "${script}")
 string(REPLACE "\nexport " "\n" script "${script}")
-# Comments on lines of their own would be a fifth of what browsers load.
-string(REGEX REPLACE "\n */\\*[^*]*\\*+([^/*][^*]*\\*+)*/" "" script "\n${script}")
+strip(script)
 string(TOLOWER "${script}" lower)
 if(lower MATCHES "</script|<!--")
     message(FATAL_ERROR "${FOLDER}: a browser would take </script or <!-- in a script for its end")

@@ -5,21 +5,23 @@ import {whyNot} from './decisions.js';
 import {NumberedText} from './pipeline_text.js';
 
 const TYPING_PAUSE_MS = 500;
-const FIRST_STAGES = `kind: pipeline
-name: my-app
-stages:
-- name: dev
-  repositories: dev/my-app/*
-- name: test
-  repositories: test/my-app/*
-- name: prod
-  repositories: prod/my-app/*
-  # To require an approval, name the approvers, and remove the # from these lines:
-  # gates:
-  # - id: review
-  #   type: approvals
-  #   rules: [{users: [alice, bob], min: 1}]
-`;
+const FIRST_STAGES = [
+    'kind: pipeline',
+    'name: my-app',
+    'stages:',
+    '- name: dev',
+    '  repositories: dev/my-app/*',
+    '- name: test',
+    '  repositories: test/my-app/*',
+    '- name: prod',
+    '  repositories: prod/my-app/*',
+    '  # To require an approval, name the approvers, and remove the # from these lines:',
+    '  # gates:',
+    '  # - id: review',
+    '  #   type: approvals',
+    '  #   rules: [{users: [alice, bob], min: 1}]',
+    '',
+].join('\n');
 
 export class PipelineDraft {
     #timer = 0;
