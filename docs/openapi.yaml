@@ -4985,6 +4985,7 @@ paths:
                         by: {type: string}
                         promotion: {type: string, nullable: true, description: The promotion that set the tag}
                         ends: {type: string, format: date-time, description: Only if the tag expires}
+                        is_quarantined: {type: boolean, description: 'Only if true, and only with group or featured'}
                         is_unlisted: {type: boolean, description: 'Only if true: the tag can be pulled, but tags/list and the Helm index leave it out'}
                         bytes: {type: integer, nullable: true, description: 'Of the image with all platforms; null if a part is missing'}
                         platforms: {type: array, items: {type: string}, description: 'Such as linux/arm64; empty for an image without an index. With group, such an image has that of its config, if that can be read now'}
@@ -8056,6 +8057,7 @@ components:
       description: The rollback by which the image is withdrawn from the stage; null if there is none, or if it was removed from the history
       required: [promotion, revision, requester, reason, time]
       properties:
+        is_by_name: {type: boolean, description: 'It was withdrawn on request, and not by a rollback'}
         promotion: {type: string}
         revision: {type: integer}
         requester: {type: string}
@@ -8113,6 +8115,7 @@ components:
         digest: {type: string}
         entered: {type: string, format: date-time}
         is_present: {type: boolean, description: The repository still has its image}
+        is_quarantined: {type: boolean, description: Only if true}
         is_head: {type: boolean, description: Only in the releases of a channel}
         has_led: {type: boolean, description: 'Only in the releases of a channel. It is or was its head'}
         withdrawal:

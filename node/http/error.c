@@ -71,7 +71,7 @@ const char *oci_error_hint(const char *code)
         {"BLOB_UPLOAD_INVALID", "get the upload's offset (GET its Location), and continue from "
                                 "there with one request at a time"},
         {"BLOB_UPLOAD_UNKNOWN", "start the upload again: POST /v2/<name>/blobs/uploads/"},
-        {"DENIED", "ask an administrator for the right, or take the way that the message names"},
+        {"DENIED", "ask an administrator for the right, or do what the message says"},
         {"DIGEST_INVALID", "send sha256: or sha512: with lower-case hex digits, computed over the "
                            "exact bytes that are sent; start again if the bytes were damaged"},
         {"MANIFEST_BLOB_UNKNOWN", "push what the manifest refers to into this repository first, "

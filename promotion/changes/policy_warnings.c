@@ -21,9 +21,20 @@ struct warnings {
     bool withdraws_receipts;
 };
 
+/* Deployments that follow the old channel would get no further release. */
+static void warn_of_channel(const struct stage *before, const struct stage *now, json_t *list)
+{
+    if (before->channel != NULL &&
+        (now->channel == NULL || strcmp(now->channel, before->channel) != 0)) {
+        json_array_append_new(
+            list, json_sprintf("in stage %s, the tag %s will move only if a promotion names it",
+                               now->name, before->channel));
+    }
+}
+
 /* Omitted settings depend on the order of the stages, so a stage can lose protection although its
  * own lines are unchanged. */
-static void warn_of_order(struct catalog_txn *txn, const struct pipeline *pipeline, json_t *list)
+static void warn_of_stages(struct catalog_txn *txn, const struct pipeline *pipeline, json_t *list)
 {
     const json_t *stages = json_object_get(pipeline->document, "stages");
     struct pipeline *stored;
@@ -36,6 +47,9 @@ static void warn_of_order(struct catalog_txn *txn, const struct pipeline *pipeli
         const struct stage *before = pipeline_stage(stored, bytes_of_string(now->name));
         const json_t *stated = json_array_get(stages, i);
 
+        if (before != NULL) {
+            warn_of_channel(before, now, list);
+        }
         if (before == NULL || !before->is_promotion_only ||
             json_object_get(stated, "from") != NULL) {
             continue;
@@ -91,7 +105,7 @@ static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct 
     warnings->withdraws_receipts |= json_array_size(warnings->list) > n_before;
     if (pipeline != NULL) {
         stage_rename_warn(txn, pipeline, warnings->list);
-        warn_of_order(txn, pipeline, warnings->list);
+        warn_of_stages(txn, pipeline, warnings->list);
     } else {
         warn_of_imports(txn, name, warnings->list);
     }

@@ -35,6 +35,18 @@ struct bytes release_tag_of(const struct releases *releases, const struct digest
     return last;
 }
 
+bool release_is_current(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
+                        const struct digest *digest)
+{
+    struct releases releases;
+    bool is_current;
+
+    releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &releases);
+    is_current = release_list_find(&releases.list, digest) != NULL;
+    releases_close(&releases);
+    return is_current;
+}
+
 size_t release_channels_of(struct catalog_txn *txn, const struct stage *stage,
                            struct bytes repository, const struct digest *digest, struct bytes *out,
                            size_t max)

@@ -15,6 +15,10 @@ struct stage;
  */
 struct bytes release_tag_of(const struct releases *releases, const struct digest *digest);
 
+/* Is the image a current release of the stage's repository? */
+bool release_is_current(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
+                        const struct digest *digest);
+
 /* Writes the channels that point to the image, in alphabetical order, and returns their number.
  * Unlike releases_open(), this reads only the image's own tags. The stage may be NULL. */
 size_t release_channels_of(struct catalog_txn *txn, const struct stage *stage,

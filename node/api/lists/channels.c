@@ -6,7 +6,9 @@
 #include "node/access/decision.h"
 #include "node/api/lists/page.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/hold_covering.h"
 #include "node/api/promotion/sight.h"
+#include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
 #include "promotion/pipelines/policy_load.h"
@@ -31,6 +33,7 @@ struct listing {
     struct ledger ledger;
     struct access_view access;
     struct page page;
+    uint64_t now_ms;
     const struct ledger_release *after; /* The end of the previous page; NULL: there is none. */
 };
 
@@ -65,7 +68,7 @@ static enum error listing_open(struct api_call *call, struct listing *out)
     struct bytes repository;
     enum error error;
 
-    *out = (struct listing){};
+    *out = (struct listing){.now_ms = agreed_time_ms(call->worker)};
     error = page_read(call, N_DEFAULT, N_MAX, &out->page);
     error = error != OK ? error : read_repository(call, &repository);
     if (error != OK) {
@@ -124,13 +127,16 @@ static json_t *release_json(const struct listing *listing, const struct ledger_r
     const struct ledger *ledger = &listing->ledger;
     struct manifest_record manifest;
     char name[TAG_MAX_SIZE + 1];
+    json_t *object;
 
     identity_describe(release, name);
-    return json_pack(
+    object = json_pack(
         "{s:s, s:o, s:o, s:b, s:o*}", "name", name, "digest", json_of_digest(&release->digest),
         "entered", stamp_json(ledger->txn, ledger_entered_ms(release)), "is_present",
         catalog_manifest(ledger->txn, ledger->repository, &release->digest, &manifest) == OK,
         "withdrawal", release->withdrawn_ms != 0 ? withdrawal_json(listing, release) : NULL);
+    quarantine_mark(ledger->txn, ledger->repository, &release->digest, listing->now_ms, object);
+    return object;
 }
 
 /* --- channels --------------------------------------------------------------------------------- */

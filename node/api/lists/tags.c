@@ -12,6 +12,7 @@
 #include "node/api/lists/tagged.h"
 #include "node/api/lists/versions.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/hold_covering.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
@@ -197,6 +198,10 @@ static json_t *tag_json(struct listing *listing, struct bytes tag)
     image_measures_add(listing->txn, listing->repository, &now.digest, entry);
     if (listing->met != NULL) {
         add_group(listing, tag, &now.digest, entry);
+    }
+    if (listing->met != NULL || query_is(listing->exchange, "featured", "true")) {
+        quarantine_mark(listing->txn, listing->repository, &now.digest,
+                        agreed_time_ms(exchange_worker(listing->exchange)), entry);
     }
     return entry;
 }

@@ -122,7 +122,8 @@ static bool find_fix(struct catalog_txn *txn, const struct stage *stage,
         add_tag(out, release_tag_of(&source, &out->root));
     }
     releases_close(&source);
-    if (out->n_tags == 0 || has_image(promotion, out->source, &out->root)) {
+    if (out->n_tags == 0 || has_image(promotion, out->source, &out->root) ||
+        release_is_current(txn, stage, out->target, &out->root)) {
         return false;
     }
     inherit_tags(txn, stage, failed, out);

@@ -93,6 +93,18 @@ static bool visit_quarantine(const void *data, const struct hold *hold)
     return false;
 }
 
+static bool has_quarantines(struct catalog_txn *txn, uint64_t now_ms)
+{
+    struct hold hold;
+
+    HOLD_FOR_EACH (hold, txn, now_ms) {
+        if (hold.kind == HOLD_QUARANTINE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool quarantines_of_image(struct catalog_txn *txn, struct bytes repository,
                           const struct digest *digest, uint64_t now_ms, hold_visit visit,
                           void *data)
@@ -102,7 +114,7 @@ bool quarantines_of_image(struct catalog_txn *txn, struct bytes repository,
     struct reason why;
     struct hold hold;
 
-    if (table_count(txn, TABLE_HOLDS) == 0) {
+    if (!has_quarantines(txn, now_ms)) {
         return true;
     }
     if (closure_find(txn, repository, digest, &item.closure, &why) != OK) {
@@ -112,6 +124,17 @@ bool quarantines_of_image(struct catalog_txn *txn, struct bytes repository,
                           &hold);
     closure_release(&item.closure);
     return true;
+}
+
+static void set_quarantined(void *object, const struct hold *)
+{
+    json_object_set_new(object, "is_quarantined", json_true());
+}
+
+void quarantine_mark(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
+                     uint64_t now_ms, json_t *object)
+{
+    (void)quarantines_of_image(txn, repository, digest, now_ms, set_quarantined, object);
 }
 
 static void add_for_digest(struct api_call *call, const struct digest *digest)

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+#include <jansson.h>
 #include <stdint.h>
 
 /* Finds the holds that cover a stage or an image, whether the caller may see them or not. */
@@ -24,6 +25,10 @@ typedef void (*hold_visit)(void *data, const struct hold *hold);
 bool quarantines_of_image(struct catalog_txn *txn, struct bytes repository,
                           const struct digest *digest, uint64_t now_ms, hold_visit visit,
                           void *data);
+
+/* For the rows of lists: sets "is_quarantined" in the object if a quarantine covers the image. */
+void quarantine_mark(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
+                     uint64_t now_ms, json_t *object);
 
 /* For the list of holds, which is call->answer. If the query names a pipeline and a stage, or a
  * digest, add "covering": [{"id", "kind"}], the holds that stop some promotions to that stage, or

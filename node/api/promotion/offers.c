@@ -15,6 +15,7 @@
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/hold_records.h"
 #include "promotion/record/rejections.h"
+#include "promotion/releases/release_tags.h"
 #include "promotion/releases/rollback_preview.h"
 #include "promotion/views/view.h"
 #include "promotion/wording/sentence.h"
@@ -130,6 +131,19 @@ static bool is_achieved(const struct offers *offers, const struct stage *to,
     return true;
 }
 
+static bool is_repeated(struct catalog_txn *txn, const struct promotion *plan, json_t *action)
+{
+    struct promotion open;
+
+    if (!repetition_load_identical(txn, plan, &open)) {
+        return false;
+    }
+    rule_out(action, "REQUESTED", json_string("the same request is open"));
+    json_object_set_new(action, "promotion", json_of_text(open.id));
+    promotion_destroy(&open);
+    return true;
+}
+
 /* request: it has one item. */
 static void try_out(const struct offers *offers, const struct stage *to,
                     struct promotion_request request, json_t *action)
@@ -146,7 +160,7 @@ static void try_out(const struct offers *offers, const struct stage *to,
     if (plan_make(image->txn, image->pipeline, &request, &plan, &why) != OK ||
         create_foresee(image->txn, image->pipeline, &plan, offers->now_ms, &why) != OK) {
         rule_out_by(action, "REFUSED", &why);
-    } else if (!is_achieved(offers, to, &plan, action)) {
+    } else if (!is_achieved(offers, to, &plan, action) && !is_repeated(image->txn, &plan, action)) {
         judge_plan(offers, to, &plan, action);
     }
     promotion_destroy(&plan);
@@ -165,21 +179,6 @@ static bool is_requested(const struct offers *offers, const struct promotion_ite
     rule_out(action, "REQUESTED", json_sprintf("its promotion to %s is open", to->name));
     json_object_set_new(action, "promotion", json_string(id));
     return true;
-}
-
-static bool is_there(const struct offers *offers, const struct promotion_item *item,
-                     const struct stage *to, json_t *action)
-{
-    struct releases releases;
-    bool is_current;
-
-    releases_open(offers->image->txn, to, item->target, &ENVIRONMENT_NOW, &releases);
-    is_current = release_list_find(&releases.list, &item->root) != NULL;
-    releases_close(&releases);
-    if (is_current) {
-        rule_out_as_arrived(action, to);
-    }
-    return is_current;
 }
 
 static void add_rejection(const struct placed_image *image, struct bytes target, json_t *action)
@@ -260,7 +259,8 @@ static void add_promotion(const struct offers *offers, const struct stage *to, s
     const bool sees_target = access_view_may(&offers->access, ACTION_PULL, target);
     json_t *action = add_action(offers, "promote", to);
 
-    if (sees_target && is_there(offers, &item, to, action)) {
+    if (sees_target && release_is_current(offers->image->txn, to, target, &item.root)) {
+        rule_out_as_arrived(action, to);
         if (actions == SITUATION_ALL_ACTIONS) {
             judge_promotion(offers, &item, to, add_action(offers, "retag", to));
         }

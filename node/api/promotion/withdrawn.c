@@ -33,9 +33,10 @@ json_t *withdrawn_by_json(struct catalog_txn *txn, const struct access_view *acc
         promotion_load(txn, bytes_of_string(withdrawal.promotion), &rollback) != OK) {
         return json_null();
     }
-    value = json_pack("{s:o, s:I, s:o, s:o, s:o}", "promotion", json_of_text(rollback.id),
-                      "revision", (json_int_t)rollback.stage_revision, "requester",
-                      json_of_text(rollback.requester), "reason",
+    value = json_pack("{s:b, s:o, s:I, s:o, s:o, s:o}", "is_by_name",
+                      withdrawal.state == WITHDRAWAL_BY_NAME, "promotion",
+                      json_of_text(rollback.id), "revision", (json_int_t)rollback.stage_revision,
+                      "requester", json_of_text(rollback.requester), "reason",
                       promotion_visible_reason(access, &rollback), "time",
                       stamp_json(txn, rollback.committed_ms));
     promotion_destroy(&rollback);

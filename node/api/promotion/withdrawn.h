@@ -15,7 +15,7 @@ struct pipeline;
 struct promotion;
 struct stage;
 
-/* {"promotion", "revision", "requester", "reason", "time"} of the rollback by which the image is
+/* The schema Withdrawal of docs/openapi.yaml, for the rollback by which the image is
  * withdrawn, for a caller who may see the repository. JSON's null if it is not withdrawn, or if
  * that rollback was cut from the history. The caller owns the result. */
 json_t *withdrawn_by_json(struct catalog_txn *txn, const struct access_view *access,

@@ -70,7 +70,8 @@ function channelRow(name, release) {
         : withdrawal ? [mark('bad', 'withdrawn'), h('small', {}, moment(withdrawal.time))]
             : !isPresent ? 'its image was deleted' : hasLed ? 'an earlier head' : 'never the head';
 
-    return [releaseLink(name, release), state, code(short(digest), digest), moment(entered)];
+    return [releaseLink(name, release), [state, release.is_quarantined && [' ', mark('bad', 'quarantined')]],
+        code(short(digest), digest), moment(entered)];
 }
 
 function withdrawalTable(name, {releases, last}) {

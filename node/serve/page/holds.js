@@ -96,7 +96,8 @@ export function askToQuarantine({repository: name, digest}) {
             h('p', {}, 'The quarantine applies to ', code(`${name}@${short(digest)}`, digest),
                 me.administrator ? ' in every repository' : ' in the repositories that you administer',
                 ', and to every image that contains it. They can no longer be pulled or promoted. Nothing is deleted.'),
-            facts(tagsFact('Tags', tags), runsIn), gap];
+            facts(me.administrator ? tagsFact('Tags', tags)
+                : tagsFact('Its tags here', tags.filter((one) => one.repository === name)), runsIn), gap];
     };
 
     askToHold({title: 'Quarantine this image?', preview, verb: 'Quarantine', route: 'quarantines',

@@ -138,9 +138,8 @@ async function openPromotions(promotions) {
 function promotionLine({id, pipeline, kind, to, state, withdraws, short: why}) {
     const what = withdraws ? 'withdrawal from' : kind === 'rollback' ? 'rollback of' : 'promotion to';
 
-    return h('p', {class: 'lead'}, h('b', {}, promotionMark(state)), ' ',
-        link(address('promotion', id), `${what} ${to}`), ` in ${pipeline}`,
-        why && `: ${why}`);
+    return h('p', {class: 'lead'}, h('b', {}, promotionMark(state)), ': the ',
+        link(address('promotion', id), `${what} ${to}`), ` in ${pipeline}`, why && ` (${why})`);
 }
 
 const STAYS_SHOWN = 100;

@@ -47,18 +47,19 @@ export function actionsOf(situation, kind) {
 
 /* --- states ---------------------------------------------------------------------------------------------------- */
 
-/* "Rolled back in prod 2 h ago by alice: the reason". The withdrawal is null if it was cut from the history. */
-function withdrawalText(stage, withdrawal) {
-    return withdrawal
-        ? [link(address('promotion', withdrawal.promotion), `Rolled back in ${stage}`), ' ', ago(withdrawal.time),
-            ` ago by ${withdrawal.requester}`, withdrawal.reason && `: ${withdrawal.reason}`]
-        : `Rolled back in ${stage}`;
+/* "1.5.0 was rolled back in prod 2h ago by alice: the reason" */
+function withdrawalText(name, stage, {promotion: id, is_by_name: isByName, time, requester, reason}) {
+    return [link(address('promotion', id), `${name} was ${isByName ? 'withdrawn from' : 'rolled back in'} ${stage}`),
+        ' ', ago(time), ` ago by ${requester}`, reason && `: ${reason}`];
 }
 
-/** @param {Situation} situation */
+/**
+ * The withdrawal is null if it was cut from the history.
+ * @param {Situation} situation
+ */
 export function withdrawnLine({state, stage, withdrawal}) {
-    return state === 'withdrawn' && h('p', {class: 'bad'}, `This release is withdrawn from ${stage}. `,
-        withdrawal && withdrawalText(stage, withdrawal));
+    return state === 'withdrawn' && h('p', {class: 'bad'},
+        withdrawal ? withdrawalText('This release', stage, withdrawal) : `This release is withdrawn from ${stage}.`);
 }
 
 /** @param {?Situation} [situation] */
@@ -76,10 +77,13 @@ function askAddress({pipeline, repository, tag}, {to}) {
     return address('ask', `${pipeline}/${to}/${repository}:${tag}`);
 }
 
-/** @param {Action} action */
-function obstacle({to, code, why_not: why = '', promotion: id, withdrawal}) {
+/**
+ * @param {Situation} situation
+ * @param {Action} action
+ */
+function obstacle({tag}, {to, code, why_not: why = '', promotion: id, withdrawal}) {
     if (withdrawal) {
-        return h('small', {class: 'bad'}, withdrawalText(to, withdrawal));
+        return h('small', {class: 'bad'}, withdrawalText(tag, to, withdrawal));
     }
     if (code === 'REQUESTED') {
         return h('small', {}, link(address('promotion', id), `Requested for ${to}`));
@@ -107,7 +111,7 @@ function objection({tag}, {warning, rejection}) {
 export function promotionOffer(situation, action, text = `Promote to ${action.to}`) {
     const isOpen = !action.code || action.code === 'DENIED';
 
-    return h('div', {class: 'offer', 'data-to': action.to}, isOpen ? objection(situation, action) : obstacle(action),
+    return h('div', {class: 'offer', 'data-to': action.to}, (isOpen ? objection : obstacle)(situation, action),
         !action.code && h('a', {class: 'ask', href: askAddress(situation, action)}, text));
 }
 
@@ -134,9 +138,12 @@ export function nextStages(situation) {
 export function rollbackOffer(situation) {
     const {pipeline, stage, repository} = situation;
 
-    return actionsOf(situation, 'rollback').map(({code, why_not: why, release}) => h('div', {class: 'offer back'},
-        code ? h('small', {}, `Cannot be rolled back: ${why}`) : h('a',
-            {class: 'ask', href: address('rollback', `${pipeline}/${stage}`, {repository, release})}, 'Roll back')));
+    return actionsOf(situation, 'rollback').map(({code, why_not: why, release, promotion: id}) =>
+        h('div', {class: 'offer back'}, code
+            ? h('small', {}, id ? link(address('promotion', id), 'Its rollback is requested')
+                : `Cannot be rolled back: ${why}`)
+            : h('a', {class: 'ask', href: address('rollback', `${pipeline}/${stage}`, {repository, release})},
+                'Roll back')));
 }
 
 function withdrawalsOf(situation) {

@@ -62,7 +62,7 @@ export const promotion = {
         return [
             stagePath(found.pipeline, found.to),
             heading(found.kind === 'rollback'
-                ? `${isWithdrawal(found) ? 'Withdrawal from' : 'Rollback of'} ${found.to}: ${names}`
+                ? isWithdrawal(found) ? `Withdrawal from ${found.to}: ${names}` : `Rollback of ${found.to} to ${names}`
                 : `${names} to ${found.to}`),
             h('p', {class: 'lead'}, h('b', {}, promotionMark(found.state)), why && `: ${why}`),
             h('p', {class: 'soft'}, found.reason && `${found.reason} · `, 'requested by ', found.requester,
@@ -184,7 +184,7 @@ function decide({id, to, you, requester, others, plan_hash: plan}) {
             h('p', {class: 'soft'}, `The account ${requester} belongs to you, so its request is treated as your own.`),
         mayDecide && h('form', {name: 'decide', onsubmit: (event) => event.preventDefault()},
             commentField(''),
-            h('div', {class: 'verdict'}, refusalLine(), h('p', {class: 'actions'},
+            h('div', {class: may('approve') && 'verdict'}, refusalLine(), h('p', {class: 'actions'},
                 may('approve') && button([icon('check'), `Approve for ${stages.join(', ')}`], approve(toApprove),
                     'main'),
                 may('approve') && toApprove.length > 0 && button(`Approve only for ${to}`, approve([])),

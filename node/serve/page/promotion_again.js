@@ -92,8 +92,10 @@ export const promotionAgain = {
                     drawChanges(`What would change in ${one.to}`, one.changes, one.plan.items)])),
                 requestColumn(request, place, () => earlier.again.items, {
                     reason: earlier.reason,
-                    fields: earlier.you.may.includes('cancel') && h('label', {class: 'tick'},
-                        h('input', {type: 'checkbox', name: 'cancel', checked: true}), 'Cancel the earlier request'),
+                    fields: earlier.you.may.includes('cancel')
+                        ? h('label', {class: 'tick'},
+                            h('input', {type: 'checkbox', name: 'cancel', checked: true}), 'Cancel the earlier request')
+                        : h('p', {class: 'soft'}, `Ask ${earlier.requester} to cancel the earlier request.`),
                     afterwards: (fields, id) => fields.cancel && cancelEarlier(earlier, stages, id)
                 }))
         ];

@@ -10,7 +10,7 @@ import {breakable, code} from './formats.js';
 import {loadFilledPage} from './paging.js';
 import {pullCommands} from './pull_commands.js';
 import {readmePart} from './readme.js';
-import {findRepository, repositoryPath} from './references.js';
+import {findRepository, imageAddress, repositoryPath} from './references.js';
 import {tagTable} from './tag_table.js';
 
 const REPOSITORY_TABS = [['tags', 'Tags'], ['channels', 'Channels'], ['readme', 'README']];
@@ -20,7 +20,7 @@ export const DESCRIPTION_LABEL = 'org.opencontainers.image.description';
 /** @type {import('./views.js').View} */
 export const repository = {
     menu: 'images',
-    follows: ['tags', 'promotions', 'pipelines', 'evidence', 'scans', 'access'],
+    follows: ['tags', 'promotions', 'pipelines', 'evidence', 'scans', 'holds', 'access'],
     about: ({rest}) => ({repository: rest}),
     async load(place) {
         const {rest, query: {q, order}} = place, tagsPath = `repositories/${part(rest)}/tags`;
@@ -42,7 +42,9 @@ export const repository = {
             repositoryPath(name, false),
             heading(breakable(name), about?.pipeline && pipelineLink(about), repositoryActions(about)),
             description && h('p', {class: 'lead'}, description),
-            h('div', {class: 'pulling'}, featured && pullCommands(featured, featured.tag)),
+            h('div', {class: 'pulling'}, featured?.is_quarantined
+                ? h('p', {class: 'bad'}, link(imageAddress(name, featured.digest), featured.tag), ' is in quarantine.')
+                : featured && pullCommands(featured, featured.tag)),
             tabs(place, repositoryTabs(about)),
             h('div', {class: 'after'}, list ? tagsPart(name, list, about, place)
                 : channels ? channelsPart(name, channels, place)

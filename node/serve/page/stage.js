@@ -145,7 +145,7 @@ function movedImages({promotion: id, kind, moved, withdrawn = [], deleted_tags: 
     if (images.size === 0 && leaving) {
         return [mark('wait', 'rollback'), ' ', link(address('promotion', id), leaving)];
     }
-    return [kind === 'rollback' && [mark('wait', 'rollback'), ' back to '], shown.map(([name, channels], i) =>
+    return [kind === 'rollback' && [mark('wait', 'rollback'), ' to '], shown.map(([name, channels], i) =>
         [i > 0 && h('br', {}), link(address('promotion', id), name), channelLabels(channels)]),
     images.size > 3 && ` and ${images.size - 3} more`, leaving && `, ${leaving}`];
 }

@@ -46,18 +46,20 @@ function tagList(name, {digest, tags, tag_count: total}, about) {
 }
 
 function tagLine(name, entry, about) {
-    const {tag, digest, ends} = entry;
+    const {tag, digest, ends, is_unlisted: isUnlisted} = entry;
 
     return h('div', {class: 'tag'},
         about?.may_delete && tagSelector(entry),
         h('div', {}, link(imageAddress(name, digest), breakable(tag)),
+            isUnlisted && [' ', mark('bad', 'withdrawn')],
             ends && h('small', {}, 'expires ', moment(ends))),
         h('div', {class: 'actions'},
             h('a', {href: address('history', `${name}:${tag}`), 'aria-label': `History of ${tag}`}, 'History'),
             tagActions(name, entry, about)));
 }
 
-function imageCells(name, {digest, type, since, by, bytes: size, platforms, places, vulnerabilities: scan}) {
+function imageCells(name, {digest, type, since, by, bytes: size, platforms, places, vulnerabilities: scan,
+    is_quarantined: isQuarantined}) {
     /* Nearly every image of a stage that accepts pushes is a replaced one of that stage. */
     const stages = places.filter((one) => one.stage && (one.repository !== name || one.state !== 'replaced'))
         .sort((a, b) => a.pipeline.localeCompare(b.pipeline) || a.position - b.position);
@@ -73,7 +75,8 @@ function imageCells(name, {digest, type, since, by, bytes: size, platforms, plac
         scan: scan && type === 'image' && scanSummary(scan),
         platforms: type === 'image' && (platforms.length > 0 ? platforms.map((one) => h('div', {}, one))
             : h('span', {class: 'soft'}, 'unknown')),
-        image: [code(short(digest), digest), size !== null && h('small', {}, bytes(size))],
+        image: [code(short(digest), digest), size !== null && h('small', {}, bytes(size)),
+            isQuarantined && mark('bad', 'quarantined')],
         updated: [ago(since), '\u00a0ago', by && h('small', {}, 'by ', breakable(by))]
     };
 }

@@ -153,7 +153,7 @@ def test_the_web_ui_rolls_back_only_the_chosen_image(node, open_browser):
     page.press("label.tick", "live/api")
     page.until_gone("main p", "live/api gets")
     page.press("button", "Roll back live")
-    page.until("h1", "Rollback of live: web 1.0.0")
+    page.until("h1", "Rollback of live to web 1.0.0")
     caisson.wait_until(lambda: live.stable() == {"api": "1.1.0", "web": "1.0.0"}, 10, "the rollback of web")
 
     page.go("#/stage/live/live", "tbody tr", "Roll back")

@@ -117,7 +117,7 @@ def test_a_vulnerable_image_does_not_look_clean(shop, open_browser):
     page.until("td", "no verified report")  # 2.0.0
     assert page.texts(".path a") == ["Images", "test", "shop"]
     page.press("th a", "2.1.0")
-    page.until(".lead", "Blocked promotion to prod in shop: 1 critical")
+    page.until(".lead", "Blocked: the promotion to prod in shop (1 critical")
     page.until(".lead .count", "1 critical")
     page.press(".lead a", "Vulnerabilities")
     page.until("tbody tr", "CVE-2026-1111 critical libssl3 3.0.11 3.0.12")

@@ -184,7 +184,7 @@ def test_a_stage_goes_back(shop, open_browser):
     page.until(".moves", "stable: 1.1.0 → 1.0.0")
     page.fill("reason", "incident 1042")
     page.press("button", "Roll back prod")
-    page.until("h1", "Rollback of prod: mail 1.0.0")
+    page.until("h1", "Rollback of prod to mail 1.0.0")
     page.until("main", "incident 1042")
 
 
@@ -283,7 +283,7 @@ def test_a_mistyped_version_is_withdrawn(shop, open_browser):
     page.until("dialog .effects", "Deletes the tag prod/shop/fax:15.0.0")
     page.fill("reason", "meant 1.5.0", "dialog")
     page.press("dialog button.main", "Withdraw from prod")
-    page.until("h1", "Rollback of prod: fax 1.5.0")
+    page.until("h1", "Rollback of prod to fax 1.5.0")
     page.until("main .effects", "Deletes the tag prod/shop/fax:15.0.0")
     page.go("#/board/shop?q=fax", ".coming", "withdraws 15.0.0 and deletes 1 tag")
     page.press(".coming")
@@ -314,6 +314,6 @@ def test_commit_tags_go_back(shop, open_browser):
     page.press("a", "Keep their tags")
     page.until_gone(".effects", "Deletes")
     page.press("button", "Roll back prod/shop/sms")
-    page.until("h1", "Rollback of prod: sms 9fc0a1b")
+    page.until("h1", "Rollback of prod to sms 9fc0a1b")
     approve_shown(shop, page)
     page.go("#/stage/shop/prod?q=sms", ".now", "9fc0a1b")

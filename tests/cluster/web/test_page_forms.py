@@ -286,7 +286,7 @@ def test_a_rollback(shop, open_browser):
     form = Form(page, "rollback")
     form.refuse("longer than", "Roll back prod", reason=TOO_LONG)
     form.send("Roll back prod", reason="incident 1042")
-    page.until("h1", "Rollback of prod: mail 1.0.0")  # As it was called before prod.
+    page.until("h1", "Rollback of prod to mail 1.0.0")  # As it was called before prod.
     rollback = shop.do("GET", "/promotions?order=newest&n=1")["promotions"][0]
     assert (rollback["kind"], rollback["reason"]) == ("rollback", "incident 1042")
     for user in ("bob", "carol"):

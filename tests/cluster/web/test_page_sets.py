@@ -221,6 +221,16 @@ def test_a_set_is_requested_again_with_its_fix(site, open_browser):
         for tag in (own, "stable"))
 
 
+def test_a_fix_that_has_arrived_is_offered_no_more(site):
+    team = Team(site)
+    promotion = team.failed_set()
+    team.build("api", "2.1.1")
+    site.approve(site.do("POST", "/promotions", {
+        "pipeline": team.name, "to": "prod", "items": team.get(promotion)["again"]["items"]})["id"], "alice")
+    assert "again" not in team.get(promotion)
+    assert not any("fix" in one for cell in team.cells().values() for one in cell["promotions"])
+
+
 @pytest.mark.slow
 def test_the_offer_says_who_cannot_take_it(site, open_browser):
     team = Team(site)

@@ -29,9 +29,9 @@ def test_every_page_says_that_a_release_was_rolled_back(shop, mail, open_browser
     for address in ("#/board/shop?q=mail", "#/stage/shop/test?q=mail", f"#/image/test/shop/mail@{mail[1]}",
                     f"#/image/prod/shop/mail@{mail[1]}"):
         page.go(address, "main", "ago by admin: it loses <b>letters</b>")
-        assert "Rolled back in prod" in page.text("main") and "Already in prod" not in page.text("main")
+        assert " was rolled back in prod" in page.text("main") and "Already in prod" not in page.text("main")
         assert not page.texts("a[href^='#/ask/shop/prod']")
-    page.go("#/stage/shop/prod", "tbody tr", "rollback back to mail 1.0.0")
+    page.go("#/stage/shop/prod", "tbody tr", "rollback to mail 1.0.0")
     assert not page.problems(axe())
 
 
@@ -84,3 +84,40 @@ def test_a_hidden_stage_does_not_look_empty_and_a_phone_reaches_it(shop, open_br
     page.press("a", "What is in prod")
     page.until(".empty", "You do not have permission to pull from prod/shop/*")
     assert "No images yet" not in page.text("main") and not page.problems(axe())
+
+
+@pytest.mark.slow
+def test_a_repository_marks_what_must_not_be_pulled(shop, mail, open_browser):
+    shop.do("POST", "/access/subjects/anonymous", {"grant": [{"actions": ["pull"], "repositories": "prod/shop/mail"}]})
+    page = open_browser(shop.cluster.url(1))
+    page.go("#/repository/prod/shop/mail", ".tag", "1.1.0 withdrawn")
+    hold = shop.do("POST", "/quarantines", {"digest": mail[0], "reason": "leak"})["id"]
+    page = page_as(shop, open_browser, "erin")
+    page.go("#/repository/prod/shop/mail", ".pulling", "1.0.0 is in quarantine")
+    assert "docker pull" not in page.text("main") and page.texts("td .mark.bad").count("quarantined") == 1
+    page.go("#/repository/prod/shop/mail?tab=channels", "td", "head quarantined")
+    shop.do("DELETE", f"/holds/{hold}", None, 204)
+
+
+@pytest.mark.slow
+def test_a_rollback_that_waits_is_not_offered_again(shop, open_browser):
+    shop.bring("fax", "1.0.0")
+    bad = shop.bring("fax", "1.1.0")
+    shop.do("POST", "/promotions", {
+        "pipeline": "shop", "to": "prod", "kind": "rollback", "hold": "repository", "items": [], "reason": "x" * 150,
+        "withdraw": [{"repo": "prod/shop/fax", "digest": bad, "release": "1.1.0"}]})
+    page = page_as(shop, open_browser, "alice", size=PHONE)
+    for address in ("#/stage/shop/prod?q=fax", f"#/image/prod/shop/fax@{bad}"):
+        page.go(address, ".offer.back a", "Its rollback is requested")
+    page.go("#/board/shop?tab=promotions", "td", "x" * 150)
+    assert not page.problems(axe())
+
+
+def test_a_changed_channel_is_announced(shop):
+    def stages(channel):
+        return {"pipeline": "live", "stages": [{"name": "dev", "repos": "dev/live/*"},
+                                               {"name": "prod", "repos": "prod/live/*", "channel": channel}]}
+    shop.do("PUT", "/pipelines/live", stages("stable"))
+    assert shop.do("PUT", "/pipelines/live?dry_run=1", stages("live"))["warnings"] == [
+        "in stage prod, the tag stable will move only if a promotion names it"]
+    shop.do("DELETE", "/pipelines/live", None, 204)
