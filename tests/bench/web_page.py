@@ -25,9 +25,9 @@ def bench_page(options, say):
     say("## The web page of a large registry")
     say()
     say(f"{large.PIPELINES} pipelines, {REPOSITORIES:,} repositories, {TAGS:,} tags in one of them, "
-        f"{large.PROMOTIONS} open promotions. Three nodes "
-        f"and Chromium share the machine; {options.busy()}. The time is from the new address to the first rows, the "
-        "best of three; the size is that of all answers until then. The aim is 300 ms and 200 kB. The document itself "
+        f"{large.PROMOTIONS} open promotions. Three nodes and Chromium share the machine; {options.busy()}. "
+        "The time is from the new address to the first rows, the best of three; the size is that of all answers until "
+        "then. The aim is 300 ms and 200 kB. The document itself "
         f"has {len(document) / 1000:.0f} kB, compressed; unpacked, {len(gzip.decompress(document)) / 1000:.0f} kB.")
     say()
     table(say, ["view", "ms", "requests", "kB"],

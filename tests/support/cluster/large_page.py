@@ -102,7 +102,7 @@ def make_large(shop, repositories, tags):
         *((f"an image's {tab}", f"#/image/test/shop/api:2.1.0?tab={tab}", title)
           for tab in ("vulnerabilities", "packages", "provenance", "signatures")),
         ("a search that finds most repositories", "#/search?q=many-0", "section li"),
-        ("a search for a part of a tag", f"#/search?q={tags - 1}", "section li"),
+        ("a search for a part of a tag", f"#/search?q={tags - 1}", row),
         ("deleted repositories", "#/deleted", title),
         ("scans", "#/scans", title),
         ("usage", "#/usage", title),
