@@ -63,24 +63,45 @@ function refusalsIn(element) {
 }
 
 /**
- * Remembers the state of the contents of element. Returns a function that restores it in the new contents.
+ * Whether the reader has changed a field in element.
  * @param {HTMLElement} element
  */
-export function keep(element) {
-    const touched = fieldsOf(element).filter((field) => !isUntouched(field));
-    const refusals = refusalsIn(element);
-    const opened = [...element.querySelectorAll('details[open] > summary')].map(textAround);
-    const focused = element.contains(document.activeElement) && element !== document.activeElement
-        ? document.activeElement : null;
+export function isEdited(element) {
+    return !fieldsOf(element).every(isUntouched);
+}
 
-    return () => {
-        for (const field of fieldsOf(element)) {
+/**
+ * Remembers the changed fields of element. Returns a function that restores them in any element.
+ * @param {HTMLElement} element
+ * @returns {(target: HTMLElement) => void}
+ */
+export function keepFields(element) {
+    const touched = fieldsOf(element).filter((field) => !isUntouched(field));
+
+    return (target) => {
+        for (const field of fieldsOf(target)) {
             const before = touched.find((one) => isSameField(one, field));
 
             if (before) {
                 putBack(field, before);
             }
         }
+    };
+}
+
+/**
+ * Remembers the state of the contents of element. Returns a function that restores it in the new contents.
+ * @param {HTMLElement} element
+ */
+export function keep(element) {
+    const restoreFields = keepFields(element);
+    const refusals = refusalsIn(element);
+    const opened = [...element.querySelectorAll('details[open] > summary')].map(textAround);
+    const focused = element.contains(document.activeElement) && element !== document.activeElement
+        ? document.activeElement : null;
+
+    return () => {
+        restoreFields(element);
         for (const [name, text] of refusals) {
             element.querySelector(`form[name="${name}"] .refusal`)?.append(text);
         }

@@ -2,8 +2,9 @@
 
 import {address, link} from './addresses.js';
 import {get, Refusal} from './calls.js';
-import {button, form, unavailable} from './controls.js';
+import {button, form, formNamed, unavailable} from './controls.js';
 import {facts, h, heading, path} from './elements.js';
+import {dropSettingDraft, settingDraft, withSettingDraft} from './setting_drafts.js';
 import {settingInputs, settingOf} from './setting_form.js';
 import {SETTING_KINDS} from './setting_kinds.js';
 import {foldedAnswer, retentionPreview, settingCells, settingYaml, waitingSettingLines} from './setting_parts.js';
@@ -38,7 +39,7 @@ export const setting = {
         const [current, abilities] =
             await Promise.all([loadSetting(noun, name), get('config/abilities', {kind: noun})]);
         const able = abilities.settings.find((one) => one.name === name);
-        const opened = openedSettings.get(place) ?? current;
+        const kept = openedSettings.get(place) ?? settingDraft(place)?.opened, opened = kept ?? current;
 
         if (name === '' && !abilities.kinds[noun]?.may_create) {
             throw new Refusal(403, {message: `you may not create ${SETTING_KINDS[noun].title.toLowerCase()}`});
@@ -47,7 +48,7 @@ export const setting = {
             throw new Refusal(404, {message: `there is no ${SETTING_KINDS[noun].one} ${name} that you may see`});
         }
         /* A form outlasts its setting, so that nothing that was typed is lost. */
-        const hasForm = able ? able.manages && !able.why_not_change : name === '' || openedSettings.has(place);
+        const hasForm = able ? able.manages && !able.why_not_change : name === '' || Boolean(kept);
 
         if (hasForm) {
             openedSettings.set(place, opened);
@@ -65,8 +66,10 @@ export const setting = {
                 ' Separate the items of a list with commas. Write durations like 12h or 30d, and sizes like 20GiB.'),
             waitingSettingLines(one, abilities.waiting.filter((change) => change.name === name)),
             newest !== opened.version && outdatedSettingLine(place, one, newest === null),
+            hasForm && keptEditsLine(place),
             h('div', {class: 'setting'},
-                hasForm ? settingForm(opened, abilities, place.query) : settingValues(opened, able),
+                hasForm ? withSettingDraft(settingForm(opened, abilities, place.query), opened, place)
+                    : settingValues(opened, able),
                 yaml && h('div', {}, h('h2', {}, 'As YAML'),
                     hasForm ? settingYaml(yaml, 'caisson apply -f FILE') : h('pre', {}, yaml),
                     noun === 'retention' &&
@@ -95,6 +98,11 @@ function settingControls(opened, {why_not_change: whyNotChange, why_not_delete: 
 /* The redraw keeps the fields that the reader has touched (keep.js). */
 function outdatedSettingLine(place, one, isDeleted) {
     const update = () => {
+        const draft = settingDraft(place);
+
+        if (draft) {
+            draft.opened = null;
+        }
         openedSettings.delete(place);
         look(visit);
     };
@@ -102,6 +110,21 @@ function outdatedSettingLine(place, one, isDeleted) {
     return h('p', {class: 'setting-conflict wait', role: 'status'},
         `Someone else has ${isDeleted ? 'deleted' : 'changed'} this ${one} since you opened it. `,
         !isDeleted && button('Load their changes, and keep my edits', update));
+}
+
+/* Edits from an earlier visit must not pass for the stored values. */
+function keptEditsLine(place) {
+    const draft = settingDraft(place);
+    const discard = () => {
+        formNamed('setting')?.reset();
+        dropSettingDraft(place);
+        openedSettings.delete(place);
+        visit.shown = '';
+        look(visit);
+    };
+
+    return draft && draft.began !== place &&
+        h('p', {class: 'wait', role: 'status'}, 'This form has your unsaved edits. ', button('Discard them', discard));
 }
 
 function settingValues({given}, able) {

@@ -5,6 +5,7 @@ import {call, Refusal} from './calls.js';
 import {act, say, warningLines} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {h, table} from './elements.js';
+import {dropSettingDraft} from './setting_drafts.js';
 import {settingLabel} from './setting_form.js';
 import {SETTING_KINDS} from './setting_kinds.js';
 import {retentionPreview, settingCells} from './setting_parts.js';
@@ -60,10 +61,12 @@ async function planSetting(request) {
 }
 
 async function applySetting(noun, request) {
+    const {place} = visit;
     const answer = await act('POST', 'config', request);
     const waits = answer?.changes.find((one) => one.waits)?.waits;
 
     if (answer) {
+        dropSettingDraft(place);
         /* After the listener of main.js, which empties the notice. */
         addEventListener('hashchange', () => say(waits
             ? `The change is not in effect yet. It has ${waits.agreed} of the ${waits.wanted} approvals that it needs.`
