@@ -29,7 +29,8 @@
 
 constexpr int PATH_MAX_SIZE = 4096;
 constexpr int COLUMNS = 6;
-#define ENTRIES "/api/v1/audit/entries"
+#define ENTRIES  "/api/v1/audit/entries"
+#define ACTIVITY "/api/v1/activity"
 constexpr int SUMMARY_MAX = 240;   /* Bytes of a sentence in a terminal's table. */
 constexpr int SENTENCE_MAX = 2048; /* More than the server sends. */
 constexpr int DIGITS_SHOWN = 12;
@@ -52,7 +53,8 @@ struct request {
     size_t most; /* Entries to print; 0: all. */
     json_t *all; /* Gathers the entries for one document; NULL: each is printed when it comes. */
     bool has_headings;
-    bool is_cut; /* The trail no longer has the beginning of what was asked for. */
+    bool is_partial; /* It reads ACTIVITY. */
+    bool is_cut;     /* The trail no longer has the beginning of what was asked for. */
 };
 
 /* Values may contain any character: "dev/web:1.0", "group:a b". */
@@ -185,6 +187,29 @@ static void print_page(struct request *request, json_t *entries)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
+static bool scope_page_cb(void *data, const json_t *page)
+{
+    *(bool *)data = strcmp(cli_text(page, "scope"), "teams") == 0;
+    return false;
+}
+
+/* A team's leads and auditors are refused at ENTRIES, and read their part at ACTIVITY. A refusal
+ * here is left to the request for the entries, and so is any failure if that will be retried. */
+static int find_scope(const struct cli_client *client, bool *is_partial)
+{
+    const struct cli_call call = {.method = "GET",
+                                  .path = ACTIVITY "?before=1",
+                                  .is_quiet = given.follows,
+                                  .most = 1,
+                                  .page_cb = scope_page_cb,
+                                  .data = is_partial};
+    struct cli_reply reply;
+    int code = cli_request(client, &call, &reply);
+
+    cli_reply_release(&reply);
+    return given.follows ? CLI_OK : code;
+}
+
 static void set_position(struct request *request, int64_t after)
 {
     snprintf(request->after, sizeof request->after, "%" PRId64, after);
@@ -265,6 +290,9 @@ static int print_all(struct request *request)
 {
     int code;
 
+    if (request->is_partial) {
+        add_query(&request->path, "order", "oldest");
+    }
     request->follow = (struct cli_follow){.client = &request->client,
                                           .call = {.method = "GET",
                                                    .path = buffer_string(&request->path),
@@ -287,6 +315,9 @@ static void print_gathered(const struct request *request)
 {
     json_t *document = json_pack("{s:O}", "entries", request->all);
 
+    if (request->is_partial) {
+        json_object_set_new(document, "partial", json_true());
+    }
     if (cli_wants_data()) {
         cli_print_data(document);
     } else {
@@ -303,6 +334,25 @@ static const struct cli_option options[] = {
     CLI_OPTION("--object", given.filters[OBJECT]), {},
 };
 
+/* Put the route before the query, which is all that the path has so far. */
+static int choose_route(struct request *request)
+{
+    struct buffer query = request->path;
+    /* Only those who read all entries see addresses. */
+    int code = given.filters[FROM] == NULL ? find_scope(&request->client, &request->is_partial)
+                                           : CLI_OK;
+
+    buffer_init(&request->path, (size_t)2 * PATH_MAX_SIZE);
+    buffer_print(&request->path, "%s%s", request->is_partial ? ACTIVITY : ENTRIES,
+                 buffer_string(&query));
+    buffer_release(&query);
+    if (request->is_partial) {
+        cli_note("this list is partial: it has your own actions, your teams' settings, and the "
+                 "promotions and deletions that you may see; the whole trail needs audit:**");
+    }
+    return code;
+}
+
 static int run_list(const struct cli_args *args)
 {
     struct request request = {.client = *args->client, .after = "0"};
@@ -318,7 +368,6 @@ static int run_list(const struct cli_args *args)
         request.all = json_array();
     }
     buffer_init(&request.path, PATH_MAX_SIZE);
-    buffer_append_string(&request.path, ENTRIES);
     for (size_t i = 0; i < FILTERS; i++) {
         if (given.filters[i] != NULL) {
             add_query(&request.path, filter_names[i], given.filters[i]);
@@ -340,6 +389,7 @@ static int run_list(const struct cli_args *args)
     if (code == CLI_OK && (given.limit != NULL || !given.follows)) {
         code = cli_limit_read(given.limit, &request.most);
     }
+    code = code != CLI_OK ? code : choose_route(&request);
     if (code == CLI_OK && request.most > 0) {
         code = skip_older(&request);
     }
@@ -422,6 +472,7 @@ static int run_show(const struct cli_args *args)
         {"Change", "sentence"},
         {"Time", "time"},
         {"By", "actor"},
+        {"Vote", "vote", words_cell},
         {"From", "from"},
         {"Job", "origin", words_cell},
         {"Action", "action"},
@@ -432,6 +483,7 @@ static int run_show(const struct cli_args *args)
         {},
     };
     const json_t *entry;
+    bool is_partial = false;
     json_t *page;
     uint64_t number;
     int code;
@@ -439,9 +491,15 @@ static int run_show(const struct cli_args *args)
     if (bytes_to_uint(bytes_of_string(args->items[0]), &number) != OK || number == 0) {
         return cli_usage(args);
     }
+    code = find_scope(args->client, &is_partial);
+    if (code != CLI_OK) {
+        return code;
+    }
     code =
         cli_fetch(args->client,
-                  &(struct cli_call){"GET", cli_wants_data() ? ENTRIES : ENTRIES "?sentences=true",
+                  &(struct cli_call){"GET",
+                                     CLI_PATH("%s?order=oldest%s", is_partial ? ACTIVITY : ENTRIES,
+                                              cli_wants_data() ? "" : "&sentences=true"),
                                      .after = CLI_PATH("%" PRIu64, number - 1), .most = 1},
                   &page);
     entry = json_array_get(json_object_get(page, "entries"), 0);

@@ -85,6 +85,12 @@ static void add_values(struct buffer *out, const json_t *data)
 json_t *audit_sentence_json(struct catalog_txn *txn, const struct audit_record *record,
                             size_t *n_read)
 {
+    return audit_sentence_naming(txn, record, BYTES_NONE, n_read);
+}
+
+json_t *audit_sentence_naming(struct catalog_txn *txn, const struct audit_record *record,
+                              struct bytes image, size_t *n_read)
+{
     const struct sentence_form *form = sentence_form_of(record->kind);
     json_t *data = event_data_of_audit(txn, record), *sentence;
     json_t *event = json_pack("{s:o, s:o}", "type", json_of_text(record->kind), "data", data);
@@ -92,6 +98,7 @@ json_t *audit_sentence_json(struct catalog_txn *txn, const struct audit_record *
 
     buffer_init(&whole, SIZE_MAX / 8);
     buffer_init(&line, EVENT_SENTENCE_MAX + 1);
+    json_object_set_new(data, "known_as", json_of_text(image));
     event_sentence(&whole, event);
     if (bytes_equal_string(record->kind, "policy.changed")) {
         add_documents(txn, record->pipeline, data, n_read);

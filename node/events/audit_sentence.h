@@ -1,6 +1,8 @@
 #ifndef NODE_EVENTS_AUDIT_SENTENCE_H
 #define NODE_EVENTS_AUDIT_SENTENCE_H
 
+#include "base/bytes.h"
+
 #include <jansson.h>
 
 struct audit_record;
@@ -15,5 +17,9 @@ struct catalog_txn;
  * that is NULL. */
 json_t *audit_sentence_json(struct catalog_txn *txn, const struct audit_record *record,
                             size_t *n_read);
+/* The same, with the present name of a quarantined image, such as "dev/web:1.0". Its record has
+ * only the digest, and which names may be told depends on the reader. image may be empty. */
+json_t *audit_sentence_naming(struct catalog_txn *txn, const struct audit_record *record,
+                              struct bytes image, size_t *n_read);
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/text/duration.h"
 #include "base/text/letters.h"
 #include "node/events/audit_lists.h"
+#include "node/events/sentence.h"
 #include "store/catalog/audit/trail.h"
 
 #include <stdio.h>
@@ -143,7 +144,9 @@ static void add_value(struct buffer *out, const char *key, const json_t *value)
     if (is_empty(value)) {
         buffer_append_string(out, "none");
     } else if (json_is_string(value)) {
-        add_text(out, json_string_value(value));
+        if (!event_sentence_time(out, json_bytes(value))) {
+            add_text(out, json_string_value(value));
+        }
     } else if (json_is_boolean(value)) {
         buffer_append_string(out, json_is_true(value) ? "yes" : "no");
     } else if (json_is_integer(value)) {

@@ -8,6 +8,7 @@
 #include "base/text/letters.h"
 #include "base/text/wildcard.h"
 #include "node/content/image_version.h"
+#include "node/events/audit_vote.h"
 #include "node/events/owned.h"
 #include "promotion/lifecycle/create.h"
 #include "promotion/policy/repository_map.h"
@@ -441,7 +442,7 @@ static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t 
 static void describe_record(struct catalog_txn *txn, const struct audit_record *record,
                             struct event *out)
 {
-    json_t *details = document_or_null(record->details);
+    json_t *details = document_or_null(record->details), *vote = audit_vote_json(txn, record);
     struct bytes object = record->object.size > 0    ? record->object
                           : record->subject.size > 0 ? record->subject
                                                      : record->pipeline;
@@ -457,6 +458,9 @@ static void describe_record(struct catalog_txn *txn, const struct audit_record *
                           json_of_text_or_null(json_member_bytes(details, "stage")), "promotion",
                           "details", details, "before", document_or_null(record->before), "after",
                           document_or_null(record->after));
+    if (vote != NULL) {
+        json_object_set_new(out->data, "vote", vote);
+    }
     /* Drills and proofs have subjects too, but no pipeline. */
     if (record->subject.size > 0 && record->pipeline.size > 0) {
         describe_promotion(txn, record->subject, out->data);

@@ -1,6 +1,7 @@
 #include "node/events/sentence.h"
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/controls.h"
 #include "base/json.h"
 #include "base/text/letters.h"
@@ -11,6 +12,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 constexpr int NAME_SIZE = 200;
 constexpr int QUOTE_SIZE = 300;
@@ -69,9 +71,12 @@ static void add_list(struct buffer *out, const json_t *data, const json_t *list,
 
 /* --- words ------------------------------------------------------------------------------------ */
 
+/* A change that needed a vote is its proposer's, although the last approver is the actor. */
 static void add_actor(struct buffer *out, const json_t *data)
 {
-    struct bytes actor = json_member_bytes(data, "actor");
+    const json_t *vote = json_object_get(data, "vote");
+    struct bytes actor = vote != NULL ? json_member_bytes(vote, "proposer")
+                                      : json_member_bytes(data, "actor");
 
     add_name(out, actor.size > 0 ? actor : BYTES_LITERAL("somebody"));
 }
@@ -194,6 +199,16 @@ static void add_approvers(struct buffer *out, const json_t *data)
     add_list(out, data, approvers, add_approver);
 }
 
+static void add_vote(struct buffer *out, const json_t *data)
+{
+    const json_t *approvers = json_object_get(json_object_get(data, "vote"), "approvers");
+
+    if (json_array_size(approvers) > 0) {
+        buffer_append_string(out, ", approved by ");
+        add_list(out, data, approvers, add_approver);
+    }
+}
+
 static void add_wait(struct buffer *out, const json_t *data)
 {
     bool is_one = json_array_size(json_object_get(data, "images")) == 1 &&
@@ -302,6 +317,71 @@ static void add_created_or_changed(struct buffer *out, const json_t *data)
         out, json_is_string(previous) && json_string_length(previous) == 0 ? "created" : "changed");
 }
 
+/* The object of an owner's record and the subject of a vote are a kind and a name. This makes "the
+ * retention rule builds" of "retention builds". */
+static void add_setting(struct buffer *out, struct bytes setting)
+{
+    static const struct {
+        const char *start, *words;
+    } starts[] = {
+        {"retention ", "the retention rule "}, {"pipeline ", "pipeline "},
+        {"untagged", "the setting untagged"},  {"history", "the setting history"},
+        {"import ", "an import into "},        {"", "the "},
+    };
+    size_t i = 0;
+
+    while (starts[i].start[0] != '\0' &&
+           !bytes_starts_with(setting, bytes_of_string(starts[i].start))) {
+        i++;
+    }
+    buffer_append_string(out, starts[i].words);
+    add_cut(out, bytes_slice(setting, strlen(starts[i].start), setting.size), NAME_SIZE);
+}
+
+static void add_owned(struct buffer *out, const json_t *data)
+{
+    add_setting(out, json_member_bytes(data, "object"));
+}
+
+/* What a vote is about: "a change to pipeline shop", "a change to the exception e1 in pipeline
+ * shop". The author follows, unless the sentence begins with them. */
+static void add_change(struct buffer *out, const json_t *data)
+{
+    struct bytes subject = text_of(data, "subject"), author = text_of(data, "author");
+    bool is_deletion = bytes_starts_with(subject, BYTES_LITERAL("deletion of "));
+
+    if (!is_deletion && !bytes_starts_with(subject, BYTES_LITERAL("import "))) {
+        buffer_append_string(out, "a change to ");
+    }
+    if (subject.size > 0) {
+        add_setting(out, subject);
+    }
+    if (!is_deletion) {
+        buffer_append_string(out, subject.size > 0 ? " in pipeline " : "pipeline ");
+        add_name(out, text_of(data, "pipeline"));
+    }
+    if (author.size > 0 && json_object_get(data, "vote") == NULL &&
+        !bytes_equal(author, json_member_bytes(data, "actor"))) {
+        buffer_append_string(out, ", proposed by ");
+        add_name(out, author);
+    }
+}
+
+/* "sha256:0123456789ab (now dev/web:1.0) in dev/web". Only the audit trail adds "known_as". */
+static void add_quarantined(struct buffer *out, const json_t *data)
+{
+    add_digest(out, data);
+    if (text_of(data, "known_as").size > 0) {
+        buffer_append_string(out, " (now ");
+        add_name(out, text_of(data, "known_as"));
+        buffer_append_byte(out, ')');
+    }
+    if (text_of(data, "repositories").size > 0) {
+        buffer_append_string(out, " in ");
+        add_name(out, text_of(data, "repositories"));
+    }
+}
+
 static void add_passed(struct buffer *out, const json_t *data)
 {
     buffer_append_string(out, json_is_true(member(data, "passed")) ? "passed" : "did not pass");
@@ -325,6 +405,9 @@ static const struct {
     {"site_change", add_site_change},
     {"removal", add_removal},
     {"passed", add_passed},
+    {"owned", add_owned},
+    {"change", add_change},
+    {"quarantined", add_quarantined},
     {"created_or_changed", add_created_or_changed},
 };
 
@@ -336,7 +419,9 @@ static void add_word(struct buffer *out, const json_t *data, const char *name)
             return;
         }
     }
-    add_name(out, text_of(data, name));
+    if (!event_sentence_time(out, text_of(data, name))) {
+        add_name(out, text_of(data, name));
+    }
 }
 
 /* --- sentences -------------------------------------------------------------------------------- */
@@ -368,6 +453,7 @@ static void add_form(struct buffer *out, const json_t *data, const struct senten
         buffer_append_string(out, ", with ");
         add_leaving(out, data);
     }
+    add_vote(out, data);
     if (form->named != NULL && text_of(data, form->named).size > 0) {
         buffer_print(out, " (%s ", form->named);
         add_name(out, text_of(data, form->named));
@@ -408,15 +494,32 @@ static void add_general(struct buffer *out, const json_t *data, struct bytes typ
     const char *noun = sentence_noun_of(type);
 
     if (noun != NULL) {
+        /* A robot is stored as a user who belongs to a person. */
+        bool is_robot = bytes_equal_string(start, "user") && text_of(data, "person").size > 0;
+
         add_actor(out, data);
-        buffer_print(out, " " BYTES_FMT " %s ", BYTES_ARG(verb), noun);
+        buffer_print(out, " " BYTES_FMT " %s ", BYTES_ARG(verb), is_robot ? "the robot" : noun);
         add_name(out, json_member_bytes(data, "object"));
+        add_vote(out, data);
         return;
     }
     add_name(out, start);
     add_text(out, data, text_of(data, "object").size > 0 ? " {object} " : " ");
     add_name(out, verb);
     add_text(out, data, text_of(data, "actor").size > 0 ? ", by {actor}" : "");
+}
+
+bool event_sentence_time(struct buffer *out, struct bytes text)
+{
+    char utc[CLOCK_TEXT_MAX];
+    uint64_t ms;
+
+    if (!bytes_ends_with(text, BYTES_LITERAL("Z")) || clock_parse(text, &ms) != OK) {
+        return false;
+    }
+    clock_format(ms, utc);
+    buffer_print(out, "%.10s %.5s UTC", utc, utc + strlen("2026-11-23T"));
+    return true;
 }
 
 void event_sentence_fit(struct buffer *out, struct bytes text)

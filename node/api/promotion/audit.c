@@ -7,13 +7,15 @@
 #include "base/nearest.h"
 #include "base/text/instant.h"
 #include "node/access/decision.h"
+#include "node/access/owner_rights.h"
 #include "node/api/operation.h"
+#include "node/api/promotion/audit_words.h"
 #include "node/api/promotion/sight.h"
 #include "node/api/read.h"
 #include "node/core/log_time.h"
 #include "node/events/audit_account.h"
 #include "node/events/audit_entry.h"
-#include "node/events/audit_sentence.h"
+#include "node/events/audit_owners.h"
 #include "node/events/event.h"
 #include "node/http/exchange.h"
 #include "node/http/key_limits.h"
@@ -59,9 +61,10 @@ struct listing {
     bool is_newest_first, wants_sentences;
     size_t size;
     json_t *list;
-    /* For callers without the right to read all of it. */
-    struct exchange *caller; /* NULL: everything is shown. */
+    struct exchange *caller;
     struct catalog_txn *txn;
+    bool is_partial;             /* The caller lacks the right to read all of it. */
+    struct audit_owners *owners; /* NULL unless such a caller audits a team. */
 };
 
 static bool has_text(struct bytes text, struct bytes part)
@@ -146,11 +149,10 @@ static bool is_of_promotion(const struct audit_record *record)
 
 static void add_entry(struct listing *listing, const struct audit_record *record, bool has_sentence)
 {
-    json_t *entry = audit_entry_json(listing->txn, record, listing->caller == NULL);
+    json_t *entry = audit_entry_json(listing->txn, record, !listing->is_partial);
 
     if (listing->wants_sentences && has_sentence) {
-        json_object_set_new(entry, "sentence",
-                            audit_sentence_json(listing->txn, record, &listing->size));
+        audit_words_add(listing->caller, listing->txn, record, entry, &listing->size);
     }
     json_array_append_new(listing->list, entry);
     listing->size += record->details.size + record->before.size + record->after.size;
@@ -209,7 +211,8 @@ static void add_for_caller(struct listing *listing, const struct audit_record *r
         add_of_promotion(listing, record);
     } else if (is_own(listing, record) ||
                (repository.size > 0 &&
-                exchange_may_in(listing->caller, listing->txn, ACTION_PULL, repository))) {
+                exchange_may_in(listing->caller, listing->txn, ACTION_PULL, repository)) ||
+               (listing->owners != NULL && audit_owners_show(listing->owners, record))) {
         add_entry(listing, record, true);
     }
 }
@@ -222,10 +225,10 @@ static bool examine(struct listing *listing, const struct audit_record *record)
     if (!is_wanted(listing, record)) {
         return true;
     }
-    if (listing->caller == NULL) {
-        add_entry(listing, record, true);
-    } else {
+    if (listing->is_partial) {
         add_for_caller(listing, record);
+    } else {
+        add_entry(listing, record, true);
     }
     return json_array_size(listing->list) < listing->n && listing->size <= LIST_SIZE;
 }
@@ -468,11 +471,11 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
     if (error != OK) {
         return error;
     }
-    if (listing->caller != NULL) {
+    if (listing->is_partial) {
         /* The filter would reveal addresses that are hidden. */
         listing->filters[FROM] = BYTES_NONE;
     }
-    listing->left = listing->is_newest_first || listing->caller != NULL || listing->account.size > 0
+    listing->left = listing->is_newest_first || listing->is_partial || listing->account.size > 0
                         ? EXAMINED_MAX
                         : UINT64_MAX;
     listing->list = json_array();
@@ -493,19 +496,44 @@ static enum error list_trail(struct api_call *call, struct listing *listing)
 
 enum error audit_get(struct api_call *call)
 {
-    struct listing listing = {.txn = call->txn,
+    struct listing listing = {.caller = call->exchange,
+                              .txn = call->txn,
                               .wants_sentences = query_is(call->exchange, "sentences", "true")};
 
     return list_trail(call, &listing);
 }
 
+static bool reader_audits(const void *reader, struct bytes owner)
+{
+    return owner_reader_sees_owner(reader, owner);
+}
+
 enum error activity_get(struct api_call *call)
 {
-    bool may_see_all = exchange_may(call->exchange, ACTION_AUDIT, BYTES_NONE);
-    struct listing listing = {.txn = call->txn,
-                              .is_newest_first = true,
-                              .wants_sentences = query_is(call->exchange, "sentences", "true"),
-                              .caller = may_see_all ? NULL : call->exchange};
+    struct listing listing = {
+        .caller = call->exchange,
+        .txn = call->txn,
+        .is_newest_first = true,
+        .wants_sentences = query_is(call->exchange, "sentences", "true"),
+        .is_partial = !exchange_may(call->exchange, ACTION_AUDIT, BYTES_NONE)};
+    struct owner_reader reader;
+    struct audit_owners owners = {.txn = call->txn, .is_audited = reader_audits, .reader = &reader};
+    struct access_view access;
+    enum error error;
 
-    return list_trail(call, &listing);
+    exchange_view_access(call->exchange, call->txn, &access);
+    owner_reader_open(&reader, &access);
+    if (listing.is_partial && owner_rights_exist(&access, ACTION_AUDIT)) {
+        listing.owners = &owners;
+    }
+    error = list_trail(call, &listing);
+    if (error == OK) {
+        json_object_set_new(call->answer, "scope",
+                            json_string(!listing.is_partial      ? "all"
+                                        : listing.owners != NULL ? "teams"
+                                                                 : "own"));
+    }
+    audit_owners_release(&owners);
+    owner_reader_close(&reader);
+    return error;
 }

@@ -18,12 +18,16 @@ export const audit = {
     follows: ['promotions', 'access', 'holds', 'members', 'pipelines', 'tags'],
     load: ({query}) =>
         get('activity', {...auditFilters(query), n: 50, before: query.before, actions: true, sentences: true}),
-    draw({entries, last, cut, actions = []}, {query}) {
+    draw({entries, last, cut, scope, actions = []}, {query}) {
         const isFiltered = Object.values(auditFilters(query)).some(Boolean);
 
         return [
             heading(query.account ? `Audit trail of ${query.account}` : 'Audit trail',
                 exportButton('audit.csv', AUDIT_COLUMNS, () => auditExport(auditFilters(query)))),
+            scope !== 'all' && h('p', {class: 'soft'}, 'This list is partial. It has your own actions, ',
+                scope === 'teams' && 'your teams’ settings, ',
+                'and the promotions and deletions that you may see. The whole trail needs the permission ',
+                code('audit:**'), '.'),
             auditForm(query, actions, isFiltered),
             entries.length > 0
                 ? table(['time', 'user', 'what happened', 'details'], entries.map(auditRow), 'audit')
@@ -77,19 +81,21 @@ async function auditExport(filters) {
 }
 
 /* An entry has no sentence if the reader may not see its promotion. */
-function auditRow({time, actor, from, action, object, promotion: id, sentence: said, before, after, details}) {
+function auditRow({time, actor, from, action, object, promotion: id, sentence: said, vote, readable, ...values}) {
+    const {before, after, details} = values;
     const shown = [['before', before], ['after', after], ['details', details]]
         .filter(([, value]) => value && Object.keys(value).length > 0);
+    const target = readable && (id ? address('promotion', id) : address('search', '', {q: details.digest}));
     /* The link replaces the id of the promotion. */
-    const text = (said ?? `${action} ${object}`).replace(` (promotion ${id})`, '')
+    const text = (said ?? `${action} ${object}`).replace(` (promotion ${id})`, target ? '' : '$&')
         .replace(/sha\d+:[0-9a-f]{64,}/g, short);
-    const target = id ? address('promotion', id) : details?.context && address('search', '', {q: details.digest});
     const words = String(details?.comment || details?.reason || '');
 
     return [
         h('time', {datetime: time, title: new Date(time).toLocaleString()},
             `${time.slice(0, 19).replace('T', ' ')} UTC`),
-        [actor, from && h('small', {}, ` from ${from}`)],
+        vote ? [vote.proposer, h('small', {}, ` with the last approval by ${actor}`, from && ` from ${from}`)]
+            : [actor, from && h('small', {}, ` from ${from}`)],
         [target ? link(target, text) : text, !text.includes(words) && h('div', {class: 'soft'}, words)],
         folded('Show', facts(['action', code(action)], object && ['object', code(object)],
             ...shown.map(([name, value]) => [name, code(plain(value))])))];

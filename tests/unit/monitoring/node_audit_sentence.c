@@ -104,6 +104,64 @@ static void test_sentence__has_what_was_added_or_removed(void **)
         "ann changed the user bob");
 }
 
+static void test_sentence__names_robots_owners_and_times_plainly(void **)
+{
+    expect_sentence((struct change){"user.added", "ci", "", "{'person':'bob'}"},
+                    "ann added the robot ci; person: bob");
+    expect_sentence((struct change){"user.removed", "ci", "{'person':'bob'}", ""},
+                    "ann removed the robot ci; person: bob");
+    expect_sentence((struct change){"owner.added", "retention old", "", "{'owner':'a/**'}"},
+                    "ann set the owner of the retention rule old to a/**");
+    expect_sentence(
+        (struct change){"owner.changed", "pipeline p", "{'owner':'a'}", "{'owner':'b'}"},
+        "ann changed the owner of pipeline p: owner from a to b");
+    expect_sentence((struct change){"owner.removed", "group g", "{'owner':'a/**'}", ""},
+                    "ann removed the owner a/** from the group g");
+    expect_sentence((struct change){"key.added", "bob@pc", "",
+                                    "{'ends':'2027-04-10T04:18:09.888Z','note':'2027-13Z'}"},
+                    "ann added the key bob@pc; ends: 2027-04-10 04:18 UTC; note: 2027-13Z");
+}
+
+static void expect_of_details(const char *kind, const char *details, const char *image,
+                              const char *expected)
+{
+    struct audit_record record = record_of((struct change){kind, "", "", ""});
+    char text[2048];
+    json_t *sentence;
+
+    record.pipeline = BYTES_LITERAL("shop");
+    record.details = document_of(details, text);
+    sentence = audit_sentence_naming(NULL, &record, bytes_of_string(image), NULL);
+    assert_string_equal(json_string_value(sentence), expected);
+    json_decref(sentence);
+}
+
+static void test_sentence__of_a_vote_has_its_people_and_its_object(void **)
+{
+    expect_of_details("policy.change-proposed",
+                      "{'subject':'deletion of pipeline shop','author':'ann'}", "",
+                      "ann proposed the deletion of pipeline shop, which is waiting for approval");
+    expect_of_details(
+        "policy.change-rejected", "{'subject':'exception e1','author':'bob'}", "",
+        "ann rejected a change to the exception e1 in pipeline shop, proposed by bob");
+    expect_of_details("policy.change-made",
+                      "{'subject':'import prod/web','author':'bob','agreed':['bob','cy','ann']}",
+                      "",
+                      "bob made an import into prod/web in pipeline shop, approved by cy and ann");
+    expect_of_details("policy.change-made",
+                      "{'subject':'untagged','author':'ann','agreed':['ann']}", "",
+                      "ann made a change to the setting untagged in pipeline shop");
+}
+
+static void test_sentence__of_a_quarantine_has_its_image_and_its_scope(void **)
+{
+    expect_of_details("quarantine.set",
+                      "{'digest':'sha256:0123456789abcdef','repositories':'a/**','reason':'bad'}",
+                      "a/b:1", "ann quarantined sha256:0123456789ab (now a/b:1) in a/**: bad");
+    expect_of_details("quarantine.cleared", "{'digest':'sha256:0123456789abcdef'}", "",
+                      "ann lifted the quarantine of sha256:0123456789ab");
+}
+
 /* Once a list becomes long, the record no longer has the items that stayed. */
 static const struct change outgrown = {"group.changed", "g", "{'members':['bob','cy']}",
                                        "{'members':['dee','... and 2 more']}"};
@@ -172,6 +230,9 @@ int main(void)
         cmocka_unit_test(test_sentence__every_action_has_its_wording),
         cmocka_unit_test(test_sentence__has_the_values_before_and_after),
         cmocka_unit_test(test_sentence__has_what_was_added_or_removed),
+        cmocka_unit_test(test_sentence__names_robots_owners_and_times_plainly),
+        cmocka_unit_test(test_sentence__of_a_vote_has_its_people_and_its_object),
+        cmocka_unit_test(test_sentence__of_a_quarantine_has_its_image_and_its_scope),
         cmocka_unit_test(test_sentence__claims_no_loss_of_items_that_were_left_out),
         cmocka_unit_test(test_sentence__is_one_bounded_line),
         cmocka_unit_test(test_account__is_the_actor_or_the_one_who_is_changed),

@@ -103,7 +103,7 @@ static void test_sentence__says_what_happened(void **)
         {"promotion.committed", OF_WEB ",'details':{'warning':{'text':'{actor}\\n\\u001b'}}",
          "shop/web 1.4.2 entered prod; warning: {actor} ?"},
         {"policy.change-proposed", "'actor':'ann','pipeline':'shop','details':{'revision':'R1'}",
-         "a change by ann is waiting for approval in pipeline shop (revision R1)"},
+         "ann proposed a change to pipeline shop, which is waiting for approval (revision R1)"},
         {"promotion.rejected", OF_WEB ",'details':{'comment':'too\\nlate\\u001b'}",
          "ann rejected shop/web 1.4.2 for prod: too late?"},
         {"promotion.cancelled", OF_WEB ",'details':{'reason':''}",
