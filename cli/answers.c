@@ -85,6 +85,7 @@ static const struct answer_form forms[] = {
     LIST("access/shortfalls", "shortfalls"),
     ONE("access/sources", "sources"),
     ONE("access/subjects/*", "subject"),
+    PAGES("activity", "entries", by_number),
     LIST("aliases", "aliases"),
     PAGES("audit/entries", "entries", by_number),
     PAGES("board", "images", by_last_short),

@@ -6522,6 +6522,8 @@ paths:
       description: >-
         Records of the audit trail. Callers with the audit permission on the cluster see all of them. Others see their
         own actions, and those on promotions and repositories that they may see, without addresses and jobs.
+        With audit on an owner, they also see the records of the settings that had this owner at the time, among the
+        newest 100,000 records.
         The details of an action on a promotion are null unless the caller may see all of its images.
       operationId: listActivity
       tags: [Records]
@@ -6539,6 +6541,8 @@ paths:
         - {name: pipeline, in: query, schema: {type: string}}
         - {name: promotion, in: query, schema: {type: string}}
         - {name: before, in: query, description: Only records with a lower number, schema: {type: integer}}
+        - {name: order, in: query, description: 'With oldest, the pages follow each other as in listAudit', schema: {type: string, enum: [oldest, newest], default: newest}}
+        - {name: after, in: query, description: 'With order=oldest: only records with a higher number', schema: {type: integer}}
         - {name: n, in: query, schema: {type: integer, maximum: 1000}}
       responses:
         '200':
@@ -6552,6 +6556,8 @@ paths:
                   entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
                   last: {type: integer, description: Number of the last record that was examined; 0 at the end}
                   actions: {type: array, items: {type: string}}
+                  more: {type: boolean, description: 'Only with order=oldest: the request examined 5,000 records, and later ones may match'}
+                  scope: {type: string, enum: [all, teams, own], description: "Anything but all is a partial list. With teams, it includes the settings of the caller's teams"}
         default: {$ref: '#/components/responses/Errors'}
 components:
   securitySchemes:
@@ -8630,6 +8636,13 @@ components:
         may_lift: {type: boolean, description: 'In lists and situations: whether the caller can lift it'}
         scheduled: {type: boolean, description: 'Present until a scheduled freeze starts, at since'}
         platforms: {type: array, items: {type: string}, description: 'In the list of holds, for the quarantine of an index: up to 256 of the platforms that it covers and that the caller may read'}
+    AuditVote:
+      type: object
+      description: The people behind a change that took effect by a vote, whose actor is the last approver. An entry has it only with a sentence
+      required: [proposer, approvers]
+      properties:
+        proposer: {type: string}
+        approvers: {type: array, items: {type: string}}
     AuditEntry:
       type: object
       required: [number, time, raft_index, actor, kind, details, previous, from, action, object, before, after, origin]
@@ -8638,6 +8651,8 @@ components:
         digest: {description: 'The hash that the next record has as previous; null if parts of this one are hidden'}
         action: {type: string, description: The same as kind}
         sentence: {type: string, description: 'Describes the record in one sentence of at most 1,024 bytes, with the values before and after; the wording may change; only with sentences=true'}
+        vote: {$ref: '#/components/schemas/AuditVote'}
+        readable: {type: boolean, description: "Only with a sentence, and only if true: the caller can open the record's promotion, or the image of its check or quarantine"}
         object: {type: string, description: 'The changed object, or the promotion or pipeline'}
         before: {description: 'An object with the old values; null for something new'}
         after: {description: 'An object with the new values; null if it was removed'}
