@@ -42,7 +42,7 @@ set_property(SOURCE cli/program/program.c PROPERTY COMPILE_DEFINITIONS CAISSON_I
 # A third of the program, in which tests spend no time: optimising it for sanitizers would cost more than it saves.
 if(CAISSON_SANITIZE)
     file(GLOB_RECURSE seldom_run CONFIGURE_DEPENDS node/api/*.c cli/*.c)
-    list(FILTER seldom_run EXCLUDE REGEX "/(tar|yaml_json)\\.c$") # Fuzzed.
+    list(FILTER seldom_run EXCLUDE REGEX "/tar\\.c$") # Fuzzed.
     set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O0)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     # Commands spend their time in libraries and on the network, and this keeps the static program small. It must apply

@@ -9,8 +9,8 @@
 #include "base/text/odd_character.h"
 #include "cli/cli.h"
 #include "cli/report.h"
-#include "node/api/yaml_json.h"
 #include "node/core/secret_file.h"
+#include "node/core/yaml_json.h"
 #include "promotion/policy/pipeline.h"
 
 #include <stdio.h>

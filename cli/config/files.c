@@ -10,7 +10,7 @@
 #include "cli/report.h"
 #include "node/api/forms/form.h"
 #include "node/api/forms/form_file.h"
-#include "node/api/yaml_json.h"
+#include "node/core/yaml_json.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -9,8 +9,8 @@
 #include "cli/client.h"
 #include "cli/input.h"
 #include "node/api/forms/yaml_write.h"
-#include "node/api/yaml_json.h"
 #include "node/core/secret_file.h"
+#include "node/core/yaml_json.h"
 #include "store/catalog/access/account_name.h"
 
 #include <errno.h>

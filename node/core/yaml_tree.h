@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 /* The only parser of YAML: for the configuration (config.h), and for all files that become JSON
- * (node/api/yaml_json.h). Types are those of the core schema of YAML 1.2, and merge keys (<<) are
+ * (node/core/yaml_json.h). Types are those of the core schema of YAML 1.2, and merge keys (<<) are
  * resolved. A value also has its line and its original text, since "007" may be a number or a name:
  * the caller decides. */
 

@@ -10,7 +10,7 @@
 #include "node/api/forms/sentence_line.h"
 #include "node/api/forms/yaml_write.h"
 #include "node/api/lint.h"
-#include "node/api/yaml_json.h"
+#include "node/core/yaml_json.h"
 #include "node/core/yaml_tree.h"
 
 #include <string.h>

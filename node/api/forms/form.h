@@ -177,8 +177,9 @@ bool form_is_usual(const struct form_field *field, const json_t *object, const j
 /* Does a gate of this type have the field? True for all if there is no such type. */
 bool form_gate_has(const char *type, const struct form_field *field);
 
-/* written and typed are the two readings of a document (node/api/yaml_json.h). Puts the numbers and
- * booleans of typed into written, in the fields that take them. All other scalars stay texts. */
+/* written and typed are the two readings of a document (node/core/yaml_json.h). Puts the numbers
+ * and booleans of typed into written, in the fields that take them. All other scalars stay texts.
+ */
 void form_convert_scalars(const struct form_field *fields, json_t *written, const json_t *typed);
 /* Rewrites the dates in the periods of a window gate, which has the API's words, as full times. */
 void form_gate_read_periods(json_t *gate);

@@ -4,7 +4,7 @@
 #include "node/api/forms/documents.h"
 #include "node/api/forms/form.h"
 #include "node/api/forms/form_file.h"
-#include "node/api/yaml_json.h"
+#include "node/core/yaml_json.h"
 
 #include <stdint.h>
 

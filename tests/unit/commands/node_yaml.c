@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "node/api/yaml_json.h"
+#include "node/core/yaml_json.h"
 #include "node/core/yaml_tree.h"
 #include "tests/lib/test.h"
 

@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "node/api/forms/yaml_write.h"
-#include "node/api/yaml_json.h"
+#include "node/core/yaml_json.h"
 #include "tests/lib/test.h"
 
 #include <string.h>

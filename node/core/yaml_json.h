@@ -1,5 +1,5 @@
-#ifndef NODE_API_YAML_JSON_H
-#define NODE_API_YAML_JSON_H
+#ifndef NODE_CORE_YAML_JSON_H
+#define NODE_CORE_YAML_JSON_H
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -1,4 +1,4 @@
-#include "node/api/yaml_json.h"
+#include "node/core/yaml_json.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
