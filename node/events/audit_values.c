@@ -218,18 +218,27 @@ void audit_values_list(struct buffer *out, const json_t *object)
 static void compare_members(const struct clauses *clauses, const struct place *parent,
                             const json_t *before, const json_t *after);
 
+/* The position of the item with this name, which may be NULL. The list's size: there is none. */
+static size_t find_named(const json_t *list, const char *name)
+{
+    for (size_t i = 0; name != NULL && i < json_array_size(list); i++) {
+        const char *own = name_of(json_array_get(list, i));
+
+        if (own != NULL && strcmp(own, name) == 0) {
+            return i;
+        }
+    }
+    return json_array_size(list);
+}
+
 /* Compares the items that have one name in both lists, and takes them out of the lists. */
 static void compare_named(const struct clauses *clauses, const struct place *place, json_t *lost,
                           json_t *gained)
 {
     for (size_t i = 0; i < json_array_size(gained) && json_array_size(lost) <= NAMED_MAX;) {
         const char *name = name_of(json_array_get(gained, i));
-        size_t k = name != NULL ? 0 : json_array_size(lost);
+        size_t k = find_named(lost, name);
 
-        while (k < json_array_size(lost) && (name_of(json_array_get(lost, k)) == NULL ||
-                                             strcmp(name_of(json_array_get(lost, k)), name) != 0)) {
-            k++;
-        }
         if (k == json_array_size(lost)) {
             i++;
             continue;

@@ -31,8 +31,9 @@ def node(binary):
     try:
         for name, grants in ROLES.items():
             if grants is not None:
-                caisson.expect(cluster.call(1, f"/api/v1/users/{name}", "PUT", {"password": login(name)[1], "bindings": [
-                    {"actions": actions.split(","), "repositories": pattern} for actions, pattern in grants]}), 201)
+                user = {"password": login(name)[1], "bindings": [
+                    {"actions": actions.split(","), "repositories": pattern} for actions, pattern in grants]}
+                caisson.expect(cluster.call(1, f"/api/v1/users/{name}", "PUT", user), 201)
         yield cluster
     finally:
         cluster.close()
@@ -88,8 +89,9 @@ class World:
         for one in holds:
             self.do("admin", "DELETE", f"/holds/{one['id']}")
         if not holds:
-            self.do("admin", "POST", "/holds", {"reason": self.name, "pipeline": self.name, **self.random.choice(
-                [{"stage": "prod"}, {"repositories": f"dev/{self.name}/web"}, {"repositories": f"test/{self.name}/*"}])})
+            scope = self.random.choice([{"stage": "prod"}, {"repositories": f"dev/{self.name}/web"},
+                                        {"repositories": f"test/{self.name}/*"}])
+            self.do("admin", "POST", "/holds", {"reason": self.name, "pipeline": self.name, **scope})
 
     # --- the offers ---
 

@@ -43,7 +43,8 @@ def pull(cluster, times):
     for name, count in times.items():
         repository = f"prod/shop/{name}"
         for _ in range(count):
-            caisson.expect(cluster.call(1, f"/v2/{repository}/manifests/stable", headers={"Accept": caisson.INDEX}), 200)
+            answer = cluster.call(1, f"/v2/{repository}/manifests/stable", headers={"Accept": caisson.INDEX})
+            caisson.expect(answer, 200)
     caisson.wait_until(lambda: sum(cluster.call(1, "/api/v1/statistics").json()["series"]["pulls"])
                        >= sum(times.values()), 90, "the pulls are counted")
 
