@@ -186,6 +186,12 @@ static enum error robot_create(struct api_call *call, struct new_key *key)
 
     buffer_init(&bindings, GRANTS_SIZE_MAX);
     error = read_robot(call, &robot.person, &life_ms, &bindings);
+    if (error == OK && call->exchange != NULL && owned_exists(call->txn, OWNED_ROBOT, call->name)) {
+        error = fail(call->why, ERROR_CONFLICT,
+                     "the robot " BYTES_FMT " already exists: choose another name, or renew its "
+                     "key (`caisson robot rotate`)",
+                     BYTES_ARG(call->name));
+    }
     error = error != OK ? error
                         : account_name_check_in(call->txn, TABLE_USERS, robot.name, call->why);
     if (error == OK) {
@@ -209,12 +215,6 @@ static enum error robot_put(struct api_call *call)
     struct new_key unused;
     enum error error;
 
-    if (call->exchange != NULL && owned_exists(call->txn, OWNED_ROBOT, call->name)) {
-        return fail(call->why, ERROR_CONFLICT,
-                    "the robot " BYTES_FMT " already exists: choose another name, or renew its key "
-                    "(`caisson robot rotate`)",
-                    BYTES_ARG(call->name));
-    }
     if (call->exchange != NULL) {
         return robot_create(call, call->state);
     }

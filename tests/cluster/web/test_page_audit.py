@@ -114,8 +114,8 @@ def _teams(binary):
         wait_announced(node)
         shop, pay = Team(node, "shop"), Team(node, "pay")
         shop.pipeline["stages"][1]["gates"].append({"id": "soak", "type": "soak", "min": "1h"})
-        for path, body in (("pipelines/shop", shop.pipeline),
-                           ("retention/shop-prod", {"repositories": [shop.prod], "stages": ["prod"], "keep": {"newest": 5}})):
+        retention = {"repositories": [shop.prod], "stages": ["prod"], "keep": {"newest": 5}}
+        for path, body in (("pipelines/shop", shop.pipeline), ("retention/shop-prod", retention)):
             assert node.call(1, f"{API}/{path}", "PUT", body, auth=shop.ann).status == 202
             revision = node.call(1, f"{API}/pipelines/shop/change").json()["revision"]
             command.run(node, "pipeline", "approve", "shop", "--revision", revision, auth=shop.bob, node=1)

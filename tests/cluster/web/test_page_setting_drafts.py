@@ -3,7 +3,7 @@ import pytest
 
 from api import API, change
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long
 
 KEPT = "This form has your unsaved edits"
 
