@@ -52,6 +52,9 @@ def refuse_programs_of_long_run(event, arguments):
         program = os.path.basename(os.fsdecode(arguments[0]))
         if program in ONLY_FOR_LONG:
             pytest.fail(f"this test starts {program}, so it needs @pytest.mark.long")
+    # Once a package is installed, a test can read it without starting npm.
+    if event == "open" and is_in_short_test and "/node_modules/" in str(arguments[0]):
+        pytest.fail(f"this test reads {arguments[0]}, which comes from npm, so it needs @pytest.mark.long")
 
 
 def keep_logins_apart():

@@ -94,7 +94,7 @@ def test_many_rules_are_previewed_in_one_request(cluster, tmp_path):
         first, refused, second = answer["previews"]
         assert (first["tags"], refused, second["tags"]) == (2, None, 1)
         assert second["remove"] == [{"repository": place.web, "tag": "1", "retention": f"{place.name}-2"}]
-        for wrong in ([], drafts[0], drafts[:1] * 101, [*drafts, 7]):
+        for wrong in ([], drafts[0], drafts[:1] * 501, [*drafts, 7]):
             expect(cluster.call(1, path, "POST", {"retention": wrong}), 400)
 
         (tmp_path / "retention.yaml").write_text("\n---\n".join(

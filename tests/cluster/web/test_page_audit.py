@@ -210,7 +210,7 @@ def test_the_page_gives_an_auditor_no_dead_link(teams, auditor, open_browser):
     assert page.texts("tbody a") == [] and "partial" not in page.text("main")
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.usefixtures("auditor")
 def test_the_page_of_a_lead(teams, open_browser):
     from browser import DESK, PHONE, axe

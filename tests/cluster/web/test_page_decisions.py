@@ -265,7 +265,7 @@ def approve_shown(shop, page):
     shop.until_committed(promotion)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_mistyped_version_is_withdrawn(shop, open_browser):
     typo = shop.bring("fax", "15.0.0")
     page = page_as(shop, open_browser, "admin")

@@ -132,7 +132,7 @@ def test_typed_text_outlasts_the_changes_of_others(shop, open_browser):
     caisson.wait_until(lambda: typed(page) == mine, 10, "the stored text")
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_preview_on_every_screen(shop, open_browser):
     new_waiting(shop, "1.0.0-" + "long" * 20)
     page = page_as(shop, open_browser, "admin")

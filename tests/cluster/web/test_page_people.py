@@ -262,7 +262,7 @@ def test_every_form_notices_the_change_of_somebody_else(node, team, page_of):
         assert get_json(node, 1, f"access/subjects/{subject}?you=1") == before
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_pages_fit_long_names(node, page_of):
     team, rules = Team(node, "x" * 50), axe()
     robot = team.new_robot(team.ann)[0]

@@ -125,7 +125,7 @@ def test_a_failure_of_a_hidden_service_is_not_named(site):
     assert "fix" not in team.cells(owner)["api"]["promotions"][0], "the set needs the right for every service"
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_pages_name_each_failure(site, open_browser):
     team = Team(site)
     promotion = team.failed_set(**THREE_FAILURES)
@@ -231,7 +231,7 @@ def test_a_fix_that_has_arrived_is_offered_no_more(site):
     assert not any("fix" in one for cell in team.cells().values() for one in cell["promotions"])
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_offer_says_who_cannot_take_it(site, open_browser):
     team = Team(site)
     promotion = team.failed_set()

@@ -32,6 +32,12 @@ def test_every_page_says_that_a_release_was_rolled_back(shop, mail, open_browser
         assert " was rolled back in prod" in page.text("main") and "Already in prod" not in page.text("main")
         assert not page.texts("a[href^='#/ask/shop/prod']")
     page.go("#/stage/shop/prod", "tbody tr", "rollback to mail 1.0.0")
+
+
+@pytest.mark.long
+def test_a_stage_after_a_rollback_is_accessible(shop, mail, open_browser):
+    page = page_as(shop, open_browser, "admin")
+    page.go("#/stage/shop/prod", "tbody tr", "rollback to mail 1.0.0")
     assert not page.problems(axe())
 
 
@@ -77,7 +83,7 @@ def test_an_earlier_time_shows_only_what_was_true_then(shop, mail, open_browser)
         shop.do("DELETE", f"/holds/{hold}", None, 204)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_hidden_stage_does_not_look_empty_and_a_phone_reaches_it(shop, open_browser):
     page = page_as(shop, open_browser, "dave", size=PHONE)
     page.go("#/board/shop", ".board td")
@@ -99,7 +105,7 @@ def test_a_repository_marks_what_must_not_be_pulled(shop, mail, open_browser):
     shop.do("DELETE", f"/holds/{hold}", None, 204)
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_rollback_that_waits_is_not_offered_again(shop, open_browser):
     shop.bring("fax", "1.0.0")
     bad = shop.bring("fax", "1.1.0")
