@@ -51,7 +51,7 @@ OF_THE_MOMENT = {
         r"/api/v1/digests/", r"^/json/evidence/"),
 }
 # The wording of these may change. Of a gate, the result and the code are compared instead.
-WORDED = re.compile(r"/gates/\d+/(detail|fix|fixes/\d+)$|/you/why_not$")
+WORDED = re.compile(r"/gates/\d+/(detail|fix|fixes/\d+)$|/you/why_not$|/detail/hint$")
 # Up to level 11, these repeat such a text in other words.
 REPEATED = re.compile(r"(/gates/\d+|/you|^/json(/promotions/\d+)?)/(explanation|remedy)$")
 
