@@ -104,13 +104,12 @@ static bool may_be_refused(const struct background_job *job)
     return !job->is_required && !job->is_for_write && job->client != BACKGROUND_NODE;
 }
 
-/* Returns false, and counts the refusal, if the queue has no room for another job of the client.
- * If a client has no job in the queue, its next one is accepted even when the total is reached, so
- * that others cannot lock it out. */
-static bool admit(struct queue *queue, uint64_t client)
+/* Returns the counter of the limit that n more jobs of the client would exceed, or NULL. If a
+ * client has no job in the queue, its next one is accepted even when the total is reached, so that
+ * others cannot lock it out. */
+static uint64_t *exceeded_limit(struct queue *queue, uint64_t client, size_t n)
 {
-    bool is_visitor = client == BACKGROUND_VISITORS;
-    size_t n_all = 0, n_own = 0;
+    size_t n_all = n, n_own = n;
 
     for (size_t i = 0; i < BACKGROUND_THREADS; i++) {
         if (queue->running[i] != NULL && may_be_refused(queue->running[i])) {
@@ -126,16 +125,45 @@ static bool admit(struct queue *queue, uint64_t client)
             n_own += job->client == client;
         }
     }
-    if (is_visitor && n_own >= BACKGROUND_VISITOR_JOBS) {
-        refusals.refused_visitors++;
-    } else if (n_own >= BACKGROUND_CLIENT_JOBS) {
-        refusals.refused_client++;
-    } else if (n_all >= BACKGROUND_JOBS && n_own > 0) {
-        refusals.refused_total++;
-    } else {
-        return true;
+    if (client == BACKGROUND_VISITORS && n_own > BACKGROUND_VISITOR_JOBS) {
+        return &refusals.refused_visitors;
     }
-    return false;
+    if (n_own > BACKGROUND_CLIENT_JOBS) {
+        return &refusals.refused_client;
+    }
+    return n_all > BACKGROUND_JOBS && n_own > 1 ? &refusals.refused_total : NULL;
+}
+
+/* The same for jobs and claims together. */
+static uint64_t *any_exceeded_limit(uint64_t client, size_t n)
+{
+    uint64_t *counter = exceeded_limit(&reads.queue, client, n);
+
+    return counter != NULL ? counter : exceeded_limit(&claims, client, n);
+}
+
+bool background_has_room(uint64_t client, size_t n)
+{
+    bool has_room;
+
+    CHECK(pthread_mutex_lock(&lock) == 0);
+    has_room = any_exceeded_limit(client, n) == NULL;
+    CHECK(pthread_mutex_unlock(&lock) == 0);
+    return has_room;
+}
+
+void background_count_refusal(uint64_t client)
+{
+    uint64_t *counter;
+
+    CHECK(pthread_mutex_lock(&lock) == 0);
+    counter = any_exceeded_limit(client, 1);
+    if (counter == NULL) { /* The room is for the client's earlier requests. */
+        counter = client == BACKGROUND_VISITORS ? &refusals.refused_visitors
+                                                : &refusals.refused_client;
+    }
+    ++*counter;
+    CHECK(pthread_mutex_unlock(&lock) == 0);
 }
 
 static void done_task(struct task *task)
@@ -154,7 +182,7 @@ static bool enter(struct queue *queue, struct mailbox *home, struct background_j
     job->request = log_origin();
     atomic_store(&job->is_canceled, false);
     list_init(&job->link);
-    if (may_be_refused(job) && !admit(queue, job->client)) {
+    if (may_be_refused(job) && exceeded_limit(queue, job->client, 1) != NULL) {
         return false;
     }
     list_append(&queue->waiting, &job->link);

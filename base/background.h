@@ -58,6 +58,10 @@ struct background_job {
 /* Queues the job. The mailbox must stay open until done() has been called. Returns false, and calls
  * neither function, if the client or the node already has too many jobs. */
 [[nodiscard]] bool background_start(struct mailbox *home, struct background_job *job);
+/* Would n more jobs of the client be accepted now, and as many claims? */
+bool background_has_room(uint64_t client, size_t n);
+/* Counts a request of the client that has given up waiting for such room. */
+void background_count_refusal(uint64_t client);
 /* Call this on the job's loop if its result is no longer needed. If the job has not started yet, it
  * gives up its place, and done() is called later without run(). */
 void background_cancel(struct background_job *job);
@@ -91,7 +95,7 @@ void background_release(struct background_job *claim);
 
 struct background_counts {
     size_t waiting_reads, waiting_writes, waiting_claims; /* Those that have not started yet. */
-    /* The jobs and claims that were refused since the start, by the limit that they exceeded. */
+    /* The calls of background_count_refusal() since the start, by the limit that was reached. */
     uint64_t refused_client, refused_visitors, refused_total;
     uint64_t dropped; /* Since the start; see background_drop(). */
 };

@@ -33,6 +33,7 @@
 #include "node/http/file.h"
 #include "node/http/request_share.h"
 #include "node/http/response.h"
+#include "node/http/waits.h"
 #include "store/blobs/chunk_sums.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
@@ -232,6 +233,20 @@ static void open_work_cb(struct pool_work *work)
     free(open);
 }
 
+static bool may_open(struct exchange *exchange, size_t amount, size_t promised)
+{
+    return open_blobs_make_room(exchange_worker(exchange)->content->open_blobs,
+                                request_share_others(exchange), amount + promised);
+}
+
+static void refuse_to_open(struct exchange *exchange)
+{
+    exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
+                     "too many different blobs are being sent by this node; try again");
+}
+
+static const struct wait_limit open_files = {WAIT_BLOBS, may_open, refuse_to_open};
+
 static void serve_local(struct blob_answer *answer)
 {
     struct open_blobs *blobs = answer->worker->content->open_blobs;
@@ -247,10 +262,9 @@ static void serve_local(struct blob_answer *answer)
         blob_answer_over(answer);
         return;
     }
-    if (blob == NULL && !open_blobs_reserve(blobs, request_share_others(answer->exchange))) {
-        exchange_set_header(answer->exchange, "Retry-After", "1");
-        exchange_fail_as(answer->exchange, 429, "TOOMANYREQUESTS", NULL,
-                         "too many different blobs are being sent by this node; try again");
+    if (blob == NULL && (exchange_is_in_line(answer->exchange, &open_files) ||
+                         !open_blobs_reserve(blobs, request_share_others(answer->exchange)))) {
+        exchange_put_off(answer->exchange, &open_files, 1);
         blob_answer_over(answer);
         return;
     }

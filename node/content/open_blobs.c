@@ -279,9 +279,17 @@ struct open_blob *open_blobs_find(struct open_blobs *blobs, const struct digest 
     return NULL;
 }
 
-static bool has_room(const struct open_blobs *blobs, size_t n_requests)
+static bool has_room(const struct open_blobs *blobs, size_t n_requests, size_t n)
 {
-    return share_fits(blobs->max, blobs->n, n_requests < blobs->n ? n_requests : blobs->n, 1);
+    return share_fits(blobs->max, blobs->n, n_requests < blobs->n ? n_requests : blobs->n, n);
+}
+
+bool open_blobs_make_room(struct open_blobs *blobs, size_t n_requests, size_t n)
+{
+    while (!has_room(blobs, n_requests, n) && !list_is_empty(&blobs->idle)) {
+        forget(container_of(blobs->idle.next, struct open_blob, idle));
+    }
+    return has_room(blobs, n_requests, n);
 }
 
 bool open_blobs_reserve(struct open_blobs *blobs, size_t n_requests)
@@ -289,10 +297,7 @@ bool open_blobs_reserve(struct open_blobs *blobs, size_t n_requests)
     if (blobs == NULL) {
         return true;
     }
-    while (!has_room(blobs, n_requests) && !list_is_empty(&blobs->idle)) {
-        forget(container_of(blobs->idle.next, struct open_blob, idle));
-    }
-    if (!has_room(blobs, n_requests)) {
+    if (!open_blobs_make_room(blobs, n_requests, 1)) {
         return false;
     }
     blobs->n++;

@@ -33,6 +33,8 @@ struct open_blob *open_blobs_find(struct open_blobs *blobs, const struct digest 
  * A blob belongs to no single reader, so the caller's share (base/shares.h) is judged as if each of
  * its account's n_requests other requests held one. */
 [[nodiscard]] bool open_blobs_reserve(struct open_blobs *blobs, size_t n_requests);
+/* Closes idle blobs until n more could be reserved in that way. False: too many are in use. */
+[[nodiscard]] bool open_blobs_make_room(struct open_blobs *blobs, size_t n_requests, size_t n);
 /* Share the blob made by open_blob_make() (NULL: none). If another reader shared one meanwhile,
  * returns that, held for the caller. */
 struct open_blob *open_blobs_share(struct open_blobs *blobs, struct open_blob *made);

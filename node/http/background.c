@@ -14,6 +14,7 @@
 #include "node/http/record.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
+#include "node/http/waits.h"
 #include "store/catalog/shared_view.h"
 
 #include <stdatomic.h>
@@ -51,6 +52,28 @@ uint64_t exchange_background_client(const struct exchange *exchange)
                              : exchange_actor(exchange));
     return hash > BACKGROUND_NODE ? hash : ~hash;
 }
+
+static bool has_room(struct exchange *exchange, size_t amount, size_t promised)
+{
+    return background_has_room(exchange_background_client(exchange), amount + promised);
+}
+
+static void answer_busy(struct exchange *exchange)
+{
+    exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
+                     "too many long requests are waiting at this node, from %s or in total; try "
+                     "again in a second",
+                     exchange->identity.kind == IDENTITY_USER ? "your account"
+                                                              : "callers without a login");
+}
+
+static void refuse(struct exchange *exchange)
+{
+    background_count_refusal(exchange_background_client(exchange));
+    answer_busy(exchange);
+}
+
+static const struct wait_limit long_reads = {WAIT_LONG_READS, has_room, refuse};
 
 static void run_in_view(struct exchange_job *self)
 {
@@ -113,6 +136,10 @@ static void start(struct exchange *exchange, bool has_view, void (*run)(struct e
 
     PRE(exchange->background == NULL);
     if (exchange_is_gone(exchange)) {
+        return;
+    }
+    if (is_read && !must_be_answered(exchange) && exchange_is_in_line(exchange, &long_reads)) {
+        exchange_fail_busy(exchange);
         return;
     }
     self = memory_alloc(sizeof *self);
@@ -199,12 +226,12 @@ void exchange_note_hang_up(struct exchange *exchange)
 
 void exchange_fail_busy(struct exchange *exchange)
 {
-    exchange_set_header(exchange, "Retry-After", "1");
-    exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                     "too many long requests are waiting at this node, from %s or in total; try "
-                     "again in a second",
-                     exchange->identity.kind == IDENTITY_USER ? "your account"
-                                                              : "callers without a login");
+    if (exchange_is_abandoned(exchange)) {
+        exchange_set_header(exchange, "Retry-After", "1");
+        answer_busy(exchange);
+    } else {
+        exchange_put_off(exchange, &long_reads, 1);
+    }
 }
 
 void exchange_in_background(struct exchange *exchange, void (*run)(struct exchange *exchange),

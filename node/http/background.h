@@ -13,10 +13,10 @@
  * background_is_canceled() is true. That happens when the connection is closed, for example at the
  * end of a node's drain time, but not when the client has only closed its sending half.
  *
- * `done` is not called if the client has left, or if the queue is full, which is answered with
- * 429. So the exchange's data must own everything that the two functions share.
+ * `done` is not called if the client has left, or if the queue is full, which puts the request off
+ * (node/http/waits.h). So the exchange's data must own everything that the two functions share.
  *
- * Only a GET or HEAD under /api can be refused, because only its clients try again. Other methods
+ * Only a GET or HEAD under /api can be put off, because only its clients try again. Other methods
  * use the queue of writes. The lists for Helm and for OCI clients wait for their turn. Only the
  * number of connections limits those, so their handlers must hold little memory meanwhile.
  *
@@ -40,8 +40,8 @@ void exchange_await_background(struct exchange *exchange, bool is_for_write,
                                void (*run)(void *data), void (*done)(void *data), void *data);
 
 /* For handlers that use base/background.h in another way: the number that identifies the caller
- * there, whether it has probably left while its job waited, and the response to that or to a full
- * queue. */
+ * there, whether it has probably left while its job waited, and what to do about that or about a
+ * full queue. exchange_fail_busy() refuses the request in the first case, and else puts it off. */
 uint64_t exchange_background_client(const struct exchange *exchange);
 bool exchange_is_abandoned(const struct exchange *exchange);
 void exchange_fail_busy(struct exchange *exchange);

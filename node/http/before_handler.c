@@ -6,6 +6,7 @@
 #include "node/access/access.h"
 #include "node/core/route.h"
 #include "node/http/anonymous.h"
+#include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "node/http/fair.h"
 #include "node/http/hidden_names.h"
@@ -101,20 +102,34 @@ static void fail_changed(struct exchange *exchange, struct bytes name)
         BYTES_ARG(name));
 }
 
+void exchange_drop_data(struct exchange *exchange)
+{
+    if (exchange->destroy != NULL) {
+        exchange->destroy(exchange->data);
+    }
+    exchange_set_data(exchange, NULL, NULL);
+}
+
 void exchange_start_over(struct exchange *exchange)
 {
     if (exchange->body_state != BODY_UNREAD) {
         fail_changed(exchange, exchange_named(exchange));
         return;
     }
-    if (exchange->destroy != NULL) {
-        exchange->destroy(exchange->data);
-    }
-    exchange_set_data(exchange, NULL, NULL);
+    exchange_drop_data(exchange);
     buffer_clear(&exchange->rights);
     exchange->is_admitted = false;
     exchange->is_settled = false;
     exchange_open_view(exchange, admit_again);
+}
+
+void exchange_repeat(struct exchange *exchange)
+{
+    if (exchange->match.route->access == ACCESS_PUBLIC) {
+        exchange_take_turn(exchange, exchange->match.route->handler);
+    } else if (exchange_is_confirmed(exchange)) {
+        exchange_start_over(exchange);
+    }
 }
 
 bool exchange_refuses_old_names(struct exchange *exchange)

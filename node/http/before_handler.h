@@ -19,6 +19,11 @@ bool exchange_is_settled(const struct exchange *exchange);
 /* Like exchange_go_on(), for a route whose name has changed its meaning. What its handler has
  * stored is dropped; if that has asked for the body, the answer is 503. */
 void exchange_start_over(struct exchange *exchange);
+/* Destroys what the handler has stored with exchange_set_data(). */
+void exchange_drop_data(struct exchange *exchange);
+/* Runs the handler again after a wait (node/http/waits.h), if the caller's login and rights still
+ * count. Otherwise refuses the request. */
+void exchange_repeat(struct exchange *exchange);
 /* The caller may not use the route's repository. Answer that, unless the name means another one
  * once this node has caught up. */
 void exchange_refuse(struct exchange *exchange, enum error error, struct reason *why);

@@ -21,6 +21,7 @@
 #include "node/http/record.h"
 #include "node/http/response.h"
 #include "node/http/transfers.h"
+#include "node/http/waits.h"
 
 #include <stdlib.h>
 
@@ -299,6 +300,9 @@ static bool step_exchange(struct connection *c)
     struct exchange *exchange = c->exchange;
 
     PRE(exchange != NULL);
+    if (exchange->wait.state != WAIT_NONE) {
+        return wait_step(exchange);
+    }
     /* A stream that broke in the last step has an empty queue: the loop will report its end. */
     if (exchange->drained_cb != NULL && stream_queued(&c->stream) == 0 &&
         !stream_is_closing(&c->stream) && c->n_drained < DRAINED_MAX && connection_has_turn(c)) {

@@ -6,16 +6,14 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/hex.h"
-#include "base/json.h"
-#include "base/json_span.h"
 #include "base/list.h"
 #include "base/memory.h"
-#include "base/shares.h"
 #include "base/stream/stream.h"
 #include "node/access/access.h"
 #include "node/access/decision.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/body_memory.h"
 #include "node/http/caller.h"
 #include "node/http/connection.h"
 #include "node/http/hidden_names.h"
@@ -27,6 +25,7 @@
 #include "node/http/request_share.h"
 #include "node/http/response.h"
 #include "node/http/turns.h"
+#include "node/http/waits.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/machine/catalog.h"
@@ -36,9 +35,6 @@
 #include <string.h>
 
 /* One request as seen by its handler, until the last release; dispatch.c calls the handler. */
-
-/* Bytes of the bodies that the node collects as a whole, and of the JSON trees that they become. */
-static struct shares bodies;
 
 /* --- life ------------------------------------------------------------------------------------- */
 
@@ -92,9 +88,7 @@ void exchange_release(struct exchange *exchange)
     }
     CHECK(exchange->worker->exchanges_pending > 0);
     exchange->worker->exchanges_pending--;
-    if (exchange->body_held > 0) {
-        shares_give_back(&bodies, exchange->body_account, exchange->body_held);
-    }
+    body_memory_release(exchange);
     json_decref(exchange->token.claims);
     json_decref(exchange->job);
     http_message_release(&exchange->message);
@@ -114,6 +108,7 @@ void exchange_detach(struct exchange *exchange)
     void (*drained_cb)(struct exchange *) = exchange->drained_cb;
     bool tell = exchange->body_state == BODY_STREAM && !exchange->is_ended;
 
+    wait_end(exchange);
     if (exchange->background != NULL) {
         background_cancel(exchange->background);
     } else {
@@ -321,10 +316,9 @@ void exchange_read_body(struct exchange *exchange, size_t limit, exchange_body_c
         return;
     }
     buffer_init(&exchange->body, limit);
-    exchange->body_account = exchange->request.account;
     exchange->body_cb = cb;
     exchange->body_state = BODY_WHOLE;
-    invite_body(exchange);
+    body_memory_for_text(exchange, invite_body);
 }
 
 void exchange_stream_body(struct exchange *exchange, const struct exchange_sink *sink)
@@ -357,43 +351,12 @@ bool exchange_wants_body(const struct exchange *exchange)
            !exchange->is_paused;
 }
 
-/* Counts memory for the body until the exchange is freed. False: the request was refused. */
-static bool hold_memory(struct exchange *exchange, size_t size)
-{
-    if (shares_take(&bodies, exchange->connection->listener->options.bodies_max,
-                    exchange->body_account, size)) {
-        exchange->body_held += size;
-        return true;
-    }
-    exchange->body_state = BODY_FINISHED;
-    exchange_set_header(exchange, "Retry-After", "1");
-    exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
-                     "too many large requests are in progress; send this one again in a second");
-    return false;
-}
-
-/* Handlers keep a body's tree while they wait, and it can have 80 times the size of the text. Those
- * that accept more than a manifest claim that memory themselves (node/content/memory_claim.h). */
-static size_t tree_size(const struct buffer *body)
-{
-    size_t size, most = json_tree_size_max(body->size, JSON_TOKENS_MAX);
-
-    if (body->limit > MANIFEST_SIZE_MAX) {
-        return 0;
-    }
-    size = json_tree_size(buffer_view(body));
-    return size < most ? size : most;
-}
-
 void exchange_take_piece(struct exchange *exchange, struct bytes piece)
 {
     PRE(exchange_wants_body(exchange));
     exchange->received += piece.size;
     if (exchange->body_state == BODY_STREAM) {
         exchange->sink.piece(exchange, piece);
-        return;
-    }
-    if (!hold_memory(exchange, piece.size)) {
         return;
     }
     buffer_append(&exchange->body, piece);
@@ -411,6 +374,11 @@ static void pass_body(struct exchange *exchange)
     }
 }
 
+static void pass_body_in_turn(struct exchange *exchange)
+{
+    exchange_take_turn(exchange, pass_body);
+}
+
 void exchange_take_end(struct exchange *exchange)
 {
     enum body_state was = exchange->body_state;
@@ -419,7 +387,7 @@ void exchange_take_end(struct exchange *exchange)
     exchange->body_state = BODY_FINISHED;
     if (was == BODY_STREAM) {
         exchange->sink.end(exchange, OK);
-    } else if (hold_memory(exchange, tree_size(&exchange->body))) {
-        exchange_take_turn(exchange, pass_body);
+    } else {
+        body_memory_for_tree(exchange, pass_body_in_turn);
     }
 }

@@ -23,6 +23,7 @@
 #include "node/http/router.h"
 #include "node/http/transfers.h"
 #include "node/http/turns.h"
+#include "node/http/waits.h"
 
 #include <sched.h>
 #include <stdlib.h>
@@ -221,12 +222,8 @@ static bool close_the_slow(struct http_listener *listener, uint64_t account, siz
 bool listener_has_room(struct http_listener *listener, uint64_t account, size_t size)
 {
     /* If the answer would fit even if all waiting bytes were the account's, nothing is counted. */
-    if (!share_fits(listener->options.answers_max, listener->waiting, listener->waiting, size) &&
-        !close_the_slow(listener, account, size)) {
-        return false;
-    }
-    listener->waiting += size;
-    return true;
+    return share_fits(listener->options.answers_max, listener->waiting, listener->waiting, size) ||
+           close_the_slow(listener, account, size);
 }
 
 /* Close the connection; if its client is waiting for an answer, with a refusal. */
@@ -322,6 +319,7 @@ static void close_when_empty(struct http_listener *listener)
         !uv_is_closing((uv_handle_t *)&listener->sweep)) {
         uv_close((uv_handle_t *)&listener->sweep, handle_closed_cb);
         uv_close((uv_handle_t *)&listener->idle, handle_closed_cb);
+        waits_close(&listener->waits, handle_closed_cb);
     }
 }
 
@@ -397,13 +395,15 @@ enum error http_listener_open(const struct http_listener_options *options,
         free(listener);
         return error;
     }
-    listener->open_handles = 5;
+    listener->open_handles = 6;
     CHECK(uv_pipe_init(listener->loop, &listener->admin, 0) == 0);
     listener->tcp.data = listener->admin.data = listener;
     CHECK(uv_timer_init(listener->loop, &listener->close_timer) == 0);
     CHECK(uv_timer_init(listener->loop, &listener->sweep) == 0);
     CHECK(uv_idle_init(listener->loop, &listener->idle) == 0);
     listener->close_timer.data = listener->sweep.data = listener->idle.data = listener;
+    waits_init(&listener->waits, listener->loop);
+    listener->waits.timer.data = listener;
     period = sweep_ms(&listener->options);
     CHECK(uv_timer_start(&listener->sweep, sweep_cb, period, period) == 0);
     *out = listener;

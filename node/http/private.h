@@ -16,6 +16,7 @@
 #include "node/http/turns.h"
 #include "node/http/view.h"
 #include "node/http/virtual_name.h"
+#include "node/http/waits.h"
 #include "store/catalog/access/auth_context.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/resolution.h"
@@ -66,6 +67,7 @@ struct http_listener {
     uv_idle_t idle;         /* Runs the connections in ready. */
     struct list connections, ready;
     struct turns turns;
+    struct waits waits;
     size_t n_connections, n_open; /* All connections, and those that are not closing. */
     bool is_full;                 /* Logged once, until half of them are gone. */
     /* Bytes of large answers; recounted if there seem to be too many. */
@@ -208,6 +210,7 @@ struct exchange {
     struct list waiting; /* Only valid while a file is being sent. */
     struct list turn;    /* While turn_step waits: see node/http/turns.h. */
     void (*turn_step)(struct exchange *exchange);
+    struct room_wait wait;
 
     enum body_state body_state;
     exchange_body_cb body_cb;
@@ -215,6 +218,7 @@ struct exchange {
     struct buffer body;
     size_t body_held;      /* The memory that is counted for the body... */
     uint64_t body_account; /* ...for this account. */
+    bool has_overdraft;    /* See node/http/body_memory.h. */
     bool is_paused;
 
     struct buffer headers; /* The response's headers. */

@@ -28,6 +28,7 @@
 #include "node/http/proxied.h"
 #include "node/http/record.h"
 #include "node/http/refusal.h"
+#include "node/http/waits.h"
 #include "promotion/wording/migrations/remedy.h"
 #include "store/catalog/access/rights.h"
 
@@ -309,19 +310,43 @@ static void send_head(struct exchange *exchange, unsigned status, const char *co
 
 /* --- whole answers ---------------------------------------------------------------------------- */
 
-bool exchange_make_room(struct exchange *exchange, size_t size)
+static bool has_room(struct exchange *exchange, size_t size, size_t promised)
 {
-    if (is_over(exchange) || size <= TOGETHER_MAX || exchange->is_internal ||
-        exchange->message.method == HTTP_HEAD_ ||
-        listener_has_room(exchange->connection->listener, exchange->connection->account, size)) {
-        return true;
-    }
-    buffer_clear(&exchange->headers);
-    exchange_set_header(exchange, "Retry-After", "1");
+    return listener_has_room(exchange->connection->listener, exchange->connection->account,
+                             size + promised);
+}
+
+static void refuse_answer(struct exchange *exchange)
+{
     exchange_fail_as(
         exchange, 429, "TOOMANYREQUESTS", NULL,
         "too many large responses are waiting for slow clients; try again in a second");
-    return false;
+}
+
+static const struct wait_limit answers = {WAIT_ANSWERS, has_room, refuse_answer};
+
+/* A change cannot start over, and a 429 would say that it was not made. So its answer may take what
+ * any connection can queue with small answers. */
+static bool may_queue(struct exchange *exchange, size_t size)
+{
+    if (!exchange_is_repeatable(exchange)) {
+        return size <= QUEUE_LOW || has_room(exchange, size, 0);
+    }
+    return !exchange_is_in_line(exchange, &answers) && has_room(exchange, size, 0);
+}
+
+bool exchange_make_room(struct exchange *exchange, size_t size)
+{
+    if (is_over(exchange) || size <= TOGETHER_MAX || exchange->is_internal ||
+        exchange->message.method == HTTP_HEAD_) {
+        return true;
+    }
+    if (!may_queue(exchange, size)) {
+        exchange_put_off(exchange, &answers, size);
+        return false;
+    }
+    exchange->connection->listener->waiting += size;
+    return true;
 }
 
 void exchange_answer(struct exchange *exchange, unsigned status, const char *content_type,

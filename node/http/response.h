@@ -55,7 +55,8 @@ void exchange_send(struct exchange *exchange, unsigned status, const char *conte
                    struct bytes body);
 size_t exchange_queued(const struct exchange *exchange);
 /* Call before start: may this many bytes wait in memory until the client receives them? False: too
- * many are waiting, and an error was answered. Complete answers check this themselves. */
+ * many are waiting, and the request was put off (node/http/waits.h). Complete answers check this
+ * themselves. */
 [[nodiscard]] bool exchange_make_room(struct exchange *exchange, size_t size);
 /* Call cb once when the queue is empty (soon, if it already is), or the exchange is gone; never
  * before this returns. */

@@ -303,15 +303,17 @@ static void manifest_cb(struct remote_manifest *load, struct bytes content)
     if (load->error != OK) {
         fail_remote(exchange, load->error, &load->why, load->retry_s);
     } else {
-        if (note_use(pull) && exchange_method(exchange) == HTTP_GET_) {
-            pull_count(exchange, &pull->digest, load->media_type);
-        }
+        bool is_use = note_use(pull);
+
         warn(exchange, pull->is_tag ? pull->tag.warning : "");
         if (manifest_answer_open(exchange, &pull->digest, !pull->is_tag)) {
             if (!pull->is_tag) {
                 exchange_set_lasting(exchange);
             }
             exchange_answer(exchange, 200, load->media_type, content);
+        }
+        if (is_use && exchange_method(exchange) == HTTP_GET_) {
+            pull_count(exchange, &pull->digest, load->media_type);
         }
     }
     exchange_release(exchange); /* Must be last: it may free the pull. */

@@ -75,10 +75,10 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
     if (error == OK) {
         set_lifetime(pull);
         note_use(pull);
+        exchange_answer(exchange, 200, pull->media_type, content);
         if (pull->is_use && !pull->is_attachment) {
             pull_count(exchange, &pull->digest, pull->media_type);
         }
-        exchange_answer(exchange, 200, pull->media_type, content);
     } else {
         exchange_fail(exchange, error,
                       &(struct reason){"no node that has this manifest can be reached now"});

@@ -7,6 +7,7 @@
 #include "node/core/worker.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
+#include "node/http/waits.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/content/attachment_tag.h"
@@ -69,7 +70,7 @@ void pull_count(struct exchange *exchange, const struct digest *digest, const ch
                                               : !is_of_helm_push(exchange, media_type) &&
                                                     !is_part_of_index(exchange, digest);
 
-    if (is_counted) {
+    if (is_counted && !exchange_is_put_off(exchange)) {
         reporter_count(exchange_worker(exchange), STATISTIC_PULLS,
                        exchange_parameter(exchange, "name"), 1);
     }

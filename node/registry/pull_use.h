@@ -12,8 +12,8 @@ struct exchange;
  * (store/catalog/scans/scanners.h). */
 bool pull_is_use(const struct exchange *exchange, struct catalog_txn *txn);
 /* A use gets the content of a manifest: count it for the statistics, if it is the request with
- * which a pull begins. So an index counts once, however many of its platforms follow. No
- * transaction may be open. */
+ * which a pull begins. So an index counts once, however many of its platforms follow. Call
+ * it after the answer, which may put the request off. No transaction may be open. */
 void pull_count(struct exchange *exchange, const struct digest *digest, const char *media_type);
 
 #endif

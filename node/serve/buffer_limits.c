@@ -4,7 +4,7 @@
 
 constexpr uint64_t MIB = 1024 * 1024;
 
-/* With the lower bounds, one account's share has room for the largest request or response. */
+/* With the lower bounds, one account's share has room for the largest manifest or response. */
 constexpr uint64_t BODIES_MIN = 32 * MIB;
 constexpr uint64_t BODIES_MAX = 128 * MIB; /* For each worker. */
 constexpr uint64_t ANSWERS_MIN = 10 * MIB;

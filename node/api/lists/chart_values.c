@@ -45,6 +45,9 @@ static void unpacked_cb(struct background_read *read, enum error error)
     struct api_call *call = read->data;
     struct chart_values *state = call->state;
 
+    if (error == ERROR_BUSY) {
+        exchange_fail_busy(call->exchange);
+    }
     if (error != OK) {
         state->error =
             fail(&state->why, ERROR_UNAVAILABLE, "the chart cannot be loaded now: try again");

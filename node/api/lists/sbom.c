@@ -122,8 +122,10 @@ static void loaded_cb(struct background_read *read, enum error error)
     struct api_call *call = read->data;
     struct sbom_state *state = call->state;
 
-    (void)error; /* Without content, the view tells the client to try again. */
-    state->is_loaded = true;
+    if (error == ERROR_BUSY) {
+        exchange_fail_busy(call->exchange);
+    }
+    state->is_loaded = true; /* Without content, the view tells the client to try again. */
     api_resume_view(call);
 }
 

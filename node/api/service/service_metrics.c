@@ -6,6 +6,7 @@
 #include "base/turn_record.h"
 #include "node/core/traffic/traffic.h"
 #include "node/core/worker.h"
+#include "node/http/waits.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/table.h"
@@ -21,6 +22,7 @@
 #define WAITING "caisson_background_waiting_jobs"
 #define REFUSED "caisson_background_refused_jobs_total"
 #define DROPPED "caisson_background_dropped_jobs_total"
+#define IN_LINE "caisson_http_waiting_requests"
 
 static void print_longest(const char *loop, const struct turn_record *record, struct buffer *out)
 {
@@ -76,6 +78,20 @@ static void background_metrics(struct buffer *out)
     buffer_print(out, DROPPED " %" PRIu64 "\n", counts.dropped);
 }
 
+static void line_metrics(struct buffer *out)
+{
+    static const char *const names[WAIT_POOLS] = {[WAIT_BODIES] = "bodies",
+                                                  [WAIT_ANSWERS] = "responses",
+                                                  [WAIT_LONG_READS] = "long_reads",
+                                                  [WAIT_BLOBS] = "blobs"};
+
+    buffer_append_string(out, "# HELP " IN_LINE " Requests that wait because a limit is reached.\n"
+                              "# TYPE " IN_LINE " gauge\n");
+    for (enum wait_pool pool = 0; pool < WAIT_POOLS; pool++) {
+        buffer_print(out, IN_LINE "{limit=\"%s\"} %zu\n", names[pool], waits_count(pool));
+    }
+}
+
 static bool is_nearly_used(uint64_t used, uint64_t most)
 {
     return most != QUOTA_NONE && most > 0 && used >= most - most / 10;
@@ -91,6 +107,7 @@ void service_metrics(struct worker *worker, struct buffer *out)
     traffic_print(worker->traffic, out);
     loop_metrics(out);
     background_metrics(out);
+    line_metrics(out);
     catalog_read(worker->catalog, &txn);
     QUOTA_FOR_EACH (glob, quota, &txn) {
         n++;

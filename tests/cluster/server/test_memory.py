@@ -14,7 +14,7 @@ import pytest
 import caisson
 from accounts import new_user
 from artifacts import CHART
-from connections import Client
+from connections import Client, in_line
 from scan_worker import Finding, ScanWorker
 from signer import DSSE, IN_TOTO, SPDX, Attacher, Signer, spdx
 
@@ -233,5 +233,4 @@ def test_bodies_that_wait_are_counted_with_their_trees(fresh_cluster):
         for i, client in enumerate(clients):
             client.head("PUT", f"/api/v1/dry-run/users/u{i}", Content_Length=len(body))
             client.send(body)
-        statuses = [client.answer().status for client in clients]
-    assert statuses.count(429) >= 15, statuses
+        caisson.wait_until(lambda: in_line(cluster, "bodies", leader) >= 15, 10, "the others wait for memory")

@@ -1,7 +1,6 @@
 """Many clients at once, and clients that stall, make a node slower but are not refused."""
 import base64
 import contextlib
-import hashlib
 import os
 import signal
 import socket
@@ -10,6 +9,7 @@ import pytest
 
 import accounts
 import caisson
+from artifacts import layer_that_a_node_lacks
 from connections import Client
 
 
@@ -29,21 +29,6 @@ def test_one_password_is_hashed_once_for_all(cluster):
         login = "Basic " + base64.b64encode(f"{name}:{secret}".encode()).decode()
         answers = ask_at_once(cluster, 2, 800, "/token", login=False, Authorization=login)
         assert {answer.status for answer in answers} == {status}
-
-
-def layer_that_a_node_lacks(cluster, layer, algorithm="sha256"):
-    """Returns its digest, a function that finds its two holders, and the third node."""
-    setting = {"repositories": "rush/**", "copies": 2, "write_quorum": 2}
-    caisson.expect(cluster.call(1, "/api/v1/settings", "PUT", setting), 200)
-    digest = f"{algorithm}:{hashlib.new(algorithm, layer).hexdigest()}"
-    caisson.expect(cluster.call(1, f"/v2/rush/app/blobs/uploads/?digest={digest}", "POST", layer), 201)
-
-    def two_holders():
-        found = {node for node in (1, 2, 3) if any(cluster.data_dir(node).rglob(digest[7:]))}
-        return len(found) == 2 and cluster.status(1)["misplaced"] == 0 and found
-    node, = {1, 2, 3} - caisson.wait_until(two_holders, 60, "two nodes have the layer")
-    cluster.wait_same_state()
-    return digest, two_holders, node
 
 
 @pytest.mark.parametrize("size, algorithm", ((900_000, "sha256"), (5_000_000, "sha256"), (5_000_000, "sha512")))

@@ -1,18 +1,22 @@
 """One account fills a pool of a node, and another account is still served."""
 import base64
+import concurrent.futures
 import contextlib
 import json
 import random
 import resource
 import select
 import socket
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import pytest
 
 import caisson
-from accounts import new_user
+from accounts import grant, new_user
 from caches import APP, Mood, Remote, Upstream
 from caisson import expect, wait_until
+from connections import in_line
 
 MIB = 1 << 20
 # With 1,024 file descriptors, a node has room for 391 connections, and sends 92 different blobs.
@@ -76,7 +80,7 @@ def connections(_):
 def bodies(cluster):
     cluster.push_image(1, "app", "small", "bodies")
     manifest = {**json.loads(cluster.image("bodies")[2]), "fill": "x" * 4_000_000}
-    return ([("PUT /v2/app/manifests/x", b" " * (2 * MIB), 1)] * 70,
+    return ([("PUT /v2/app/manifests/x", b" ", 2 * MIB)] * 70,
             ("PUT /v2/app/manifests/large", json.dumps(manifest).encode()))
 
 
@@ -87,20 +91,65 @@ def blobs(cluster):
 
 @pytest.mark.parametrize("pool, refusal", [
     (streams, b"too many clients are listening"), (connections, b"your account has too many requests"),
-    (bodies, b"too many large requests"), (blobs, b"too many different blobs")])
+    (bodies, None), (blobs, None)])
 def test_a_full_pool_has_room_for_another_account(small, pool, refusal):
     cluster, greedy, modest = small
     flood, request = pool(cluster)
     with Client(cluster, greedy) as first, Client(cluster, modest) as second:
         for one in flood:
             first.begin(*one)
-        wait_until(lambda: first.has_answer(refusal), 20, "the first account is refused")
+        wait_until(lambda: first.has_answer(refusal) if refusal else in_line(cluster, pool.__name__), 20,
+                   "the first account is refused, or waits")
         assert second.begin(*request).recv(4096).startswith(b"HTTP/1.1 20")
 
     def is_served():
         with Client(cluster, greedy) as again:
             return again.begin(*request).recv(4096).startswith(b"HTTP/1.1 20")
     wait_until(is_served, 20, "the first account has its share back")
+
+
+@contextlib.contextmanager
+def full(cluster: caisson.Cluster, login: tuple[str, str], pool: Callable[..., Any]) -> Iterator[tuple[Client, Any]]:
+    """Fills the account's share. Yields the client that holds it, and a request that needs the pool."""
+    flood, request = pool(cluster)
+    with Client(cluster, login) as holder:
+        for one in flood:
+            holder.begin(*one)
+        wait_until(lambda: in_line(cluster, pool.__name__), 20, "the share is full")
+        yield holder, request
+    wait_until(lambda: not in_line(cluster, pool.__name__), 20, "nobody waits")
+
+
+@pytest.mark.parametrize("pool", (bodies, blobs))
+def test_a_request_over_a_limit_waits_for_room(small: Any, pool: Callable[..., Any]) -> None:
+    cluster, greedy, _ = small
+    with full(cluster, greedy, pool) as (holder, request), Client(cluster, greedy) as client:
+        with concurrent.futures.ThreadPoolExecutor(1) as thread:  # The node does not read a body that waits.
+            sent = thread.submit(client.begin, *request)
+            caisson.let_pass(0.2)
+            assert not client.has_answer(b"HTTP")
+            holder.close()
+        assert sent.result().recv(4096).startswith(b"HTTP/1.1 20")
+
+
+def test_rights_are_checked_again_after_a_wait(small: Any) -> None:
+    cluster = small[0]
+    leaver = new_user(cluster, "leaver", ["pull"], "**")
+    with full(cluster, leaver, blobs) as (holder, request), Client(cluster, leaver) as client:
+        sock = client.begin(*request)
+        caisson.let_pass(0.2)
+        grant(cluster, "leaver", "revoke", ["pull"], "**")
+        holder.close()
+        assert sock.recv(4096).startswith(b"HTTP/1.1 403")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("pool, refusal", [(bodies, b"too many large requests"), (blobs, b"too many different blobs")])
+def test_a_wait_ends_with_a_refusal(small: Any, pool: Callable[..., Any], refusal: bytes) -> None:
+    cluster, greedy, _ = small
+    with full(cluster, greedy, pool) as (holder, _):
+        wait_until(lambda: holder.has_answer(refusal), 30, "the refusal")
+        assert holder.has_answer(b"Retry-After: 1\r\n")
 
 
 def test_a_busy_upstream_has_a_connection_for_another_account(fresh_cluster):

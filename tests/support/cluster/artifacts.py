@@ -1,4 +1,5 @@
 """Pushes attachments, charts and other artifacts, and inspects or damages what a repository stores."""
+import hashlib
 import json
 import uuid
 
@@ -93,3 +94,18 @@ def push_chart(cluster, node, repository, version):
         "annotations": {"org.opencontainers.image.title": "shop", "org.opencontainers.image.version": version,
                         "org.opencontainers.image.description": CHART_DESCRIPTION}}).encode()
     assert cluster.put_manifest(node, repository, version.replace("+", "_"), manifest).status == 201
+
+
+def layer_that_a_node_lacks(cluster, layer, algorithm="sha256"):
+    """Returns its digest, a function that finds its two holders, and the third node."""
+    setting = {"repositories": "rush/**", "copies": 2, "write_quorum": 2}
+    caisson.expect(cluster.call(1, "/api/v1/settings", "PUT", setting), 200)
+    digest = f"{algorithm}:{hashlib.new(algorithm, layer).hexdigest()}"
+    caisson.expect(cluster.call(1, f"/v2/rush/app/blobs/uploads/?digest={digest}", "POST", layer), 201)
+
+    def two_holders():
+        found = {node for node in (1, 2, 3) if any(cluster.data_dir(node).rglob(digest[7:]))}
+        return len(found) == 2 and cluster.status(1)["misplaced"] == 0 and found
+    node, = {1, 2, 3} - caisson.wait_until(two_holders, 60, "two nodes have the layer")
+    cluster.wait_same_state()
+    return digest, two_holders, node

@@ -2,6 +2,7 @@
 import base64
 import contextlib
 import http.client
+import re
 import socket
 import ssl
 import subprocess
@@ -102,6 +103,13 @@ class Client:
 
     def is_at_end(self):
         return self.sock.recv(1) == b""
+
+
+def in_line(cluster: caisson.Cluster, limit: str, node: int = 1) -> int:
+    """Returns the number of requests that wait because the limit is reached."""
+    metrics = cluster.call(node, "/metrics").body.decode()
+    (count,) = re.findall(rf'^caisson_http_waiting_requests{{limit="{limit}"}} (\d+)$', metrics, re.M)
+    return int(count)
 
 
 def make_server_certificate(directory, name):

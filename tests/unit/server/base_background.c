@@ -132,6 +132,11 @@ static void test_background_start__limits_the_queue(void **)
         n++;
     }
     assert_int_equal(n, BACKGROUND_JOBS);
+    assert_true(background_has_room(30, 1));
+    assert_false(background_has_room(30, 2) || background_has_room(100, 1));
+    background_count_refusal(BACKGROUND_VISITORS);
+    background_count_refusal(20);
+    background_count_refusal(100);
     counts = background_count();
     assert_int_equal(counts.waiting_reads, BACKGROUND_JOBS - BACKGROUND_THREADS);
     assert_true(counts.refused_visitors == 1 && counts.refused_client == 1 &&
