@@ -136,7 +136,7 @@ struct peer_request {
     int fd; /* -1: no connection yet. */
     bool is_gathering, has_begun_tls;
     bool is_fresh, has_stream, ended, paused, receive_waits, has_header, canceled, failed_idle,
-        started, is_waiting, is_running;
+        started, is_waiting, is_running, is_connecting;
     enum error error;
     struct reason why;
 };

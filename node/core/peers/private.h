@@ -44,6 +44,7 @@ struct peers {
     size_t n_running, n_waiting; /* Given to libcurl; waiting for a free slot there. */
     struct shares shares;        /* The running requests of each account. */
     struct shares quick;         /* Those with is_quick, for each account and member. */
+    struct shares connecting;    /* Those without a connection yet: see may_connect(). */
     struct list kicks;           /* Requests with work to do outside libcurl's callbacks. */
     struct peer_expected *expected;
     struct peer_down down[PEERS_MAX];

@@ -39,6 +39,7 @@ constexpr int PEER_TICK_MS = 500;
 constexpr long PEER_BUFFER = 128 * 1024;
 constexpr long PEER_IDLE_CONN_SEC = 20;
 constexpr long PEER_LIFE_CONN_SEC = 300;
+constexpr size_t CONNECTING_MAX = 32; /* For each member. */
 
 /* --- libcurl's callbacks --------------------------------------------------------------------- */
 
@@ -90,6 +91,12 @@ static CURLcode context_cb(CURL *easy, void *context, void *data)
     tls_context_share(item->tls, context);
     tls_expect_node(context, &item->expected);
     return CURLE_OK;
+}
+
+static int connected_cb(void *request, char *, char *, int, int)
+{
+    peer_end_connecting(request);
+    return CURL_PREREQFUNC_OK;
 }
 
 /* --- set-up ---------------------------------------------------------------------------------- */
@@ -211,6 +218,8 @@ static void common_setup(struct peer_request *request)
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, 1L);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->why.text);
     curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, PEER_BUFFER);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, connected_cb);
+    curl_easy_setopt(easy, CURLOPT_PREREQDATA, request);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, write_cb);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, header_cb);
@@ -306,10 +315,26 @@ static uint64_t asker_of(const struct peer_request *request)
     return hash_bytes(request->request.account, bytes_of(&request->member, sizeof request->member));
 }
 
+/* Hundreds of TLS handshakes at once would all exceed PEER_CONNECT_MS, and a busy member would be
+ * taken for dead. An account's first one never waits for those of others. If the member seems to be
+ * down, waiting would only delay the turn of the next member. Members have random ids, so they can
+ * be counted like accounts. */
+static bool may_connect(const struct peer_request *request)
+{
+    struct peers *peers = request->peers;
+
+    return shares_held(&peers->connecting, request->member) < CONNECTING_MAX ||
+           shares_held(&peers->connecting, asker_of(request)) == 0 ||
+           peers_is_down(peers, request->member);
+}
+
 static bool has_room(const struct peer_request *request)
 {
     const struct peers *peers = request->peers;
 
+    if (!may_connect(request)) {
+        return false;
+    }
     if (request->is_quick && shares_held(&peers->quick, asker_of(request)) >= PEER_QUICK_MAX) {
         return false;
     }
@@ -318,18 +343,9 @@ static bool has_room(const struct peer_request *request)
                       shares_held(&peers->shares, request->request.account), 1);
 }
 
-/* A slot is free: start the next waiting request whose account may have it. */
-static void turn_over(struct peer_request *request)
+/* A slot is free: start the next waiting request that may have it. */
+static void start_next(struct peers *peers)
 {
-    struct peers *peers = request->peers;
-
-    if (request->is_running) {
-        peers->n_running--;
-        shares_give_back(&peers->shares, request->request.account, 1);
-        shares_give_back(&peers->quick, asker_of(request), request->is_quick);
-    }
-    peers->n_waiting -= request->is_waiting;
-    request->is_running = request->is_waiting = false;
     if (peers->n_waiting == 0) {
         return;
     }
@@ -341,6 +357,31 @@ static void turn_over(struct peer_request *request)
             return;
         }
     }
+}
+
+void peer_end_connecting(struct peer_request *request)
+{
+    if (request->is_connecting) {
+        request->is_connecting = false;
+        shares_give_back(&request->peers->connecting, request->member, 1);
+        shares_give_back(&request->peers->connecting, asker_of(request), 1);
+        start_next(request->peers);
+    }
+}
+
+static void turn_over(struct peer_request *request)
+{
+    struct peers *peers = request->peers;
+
+    if (request->is_running) {
+        peers->n_running--;
+        shares_give_back(&peers->shares, request->request.account, 1);
+        shares_give_back(&peers->quick, asker_of(request), request->is_quick);
+    }
+    peers->n_waiting -= request->is_waiting;
+    request->is_running = request->is_waiting = false;
+    peer_end_connecting(request);
+    start_next(peers);
 }
 
 void peers_finish(struct peer_request *request, CURLcode code)
@@ -431,6 +472,8 @@ static void tick_cb(uv_timer_t *timer)
             request->progress_ms = now;
         } else if (has_waited_enough(request, now) && !request->failed_idle) {
             peer_request_give_up(request);
+        } else if (request->is_waiting && has_room(request)) { /* Its member may be down by now. */
+            peer_kick(request);
         } else if (silent == NULL && request != peers->probe &&
                    peer_request_is_silent(request, now)) {
             silent = request;
@@ -470,6 +513,9 @@ static bool take_turn(struct peer_request *request)
     if (!must_wait && request != peers->probe) {
         request->is_running = true;
         peers->n_running++;
+        request->is_connecting = true;
+        shares_add(&peers->connecting, request->member, 1);
+        shares_add(&peers->connecting, asker_of(request), 1);
         shares_add(&peers->shares, request->request.account, 1);
         shares_add(&peers->quick, asker_of(request), request->is_quick);
     }

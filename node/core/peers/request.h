@@ -37,6 +37,8 @@ const char *peer_answer_header(const struct peer_request *request, const char *n
 
 /* Schedule work for the request outside libcurl's callbacks. */
 void peer_kick(struct peer_request *request);
+/* The request has its connection, or needs none any more. Repeated calls do nothing. */
+void peer_end_connecting(struct peer_request *request);
 /* Collect the finished requests and report them. */
 void peers_collect(struct peers *peers);
 /* Take the request out of libcurl and report it. */

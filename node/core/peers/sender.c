@@ -150,6 +150,7 @@ static void drained(struct stream *stream)
 
 static void request_begin(struct sender *sender)
 {
+    peer_end_connecting(sender->request);
     sender->is_sent = sender->has_head = sender->is_last = sender->is_begun = false;
     sender->left = 0;
     sender->request->fixed_taken = 0; /* It may begin again. */
