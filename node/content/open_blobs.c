@@ -286,8 +286,11 @@ static bool has_room(const struct open_blobs *blobs, size_t n_requests, size_t n
 
 bool open_blobs_make_room(struct open_blobs *blobs, size_t n_requests, size_t n)
 {
-    while (!has_room(blobs, n_requests, n) && !list_is_empty(&blobs->idle)) {
-        forget(container_of(blobs->idle.next, struct open_blob, idle));
+    LIST_FOR_EACH (item, &blobs->idle) {
+        if (has_room(blobs, n_requests, n)) {
+            return true;
+        }
+        forget(container_of(item, struct open_blob, idle));
     }
     return has_room(blobs, n_requests, n);
 }

@@ -324,8 +324,10 @@ static void look_at(struct wait_line *line)
 static void look_cb(uv_timer_t *timer)
 {
     struct waits *waits = container_of(timer, struct waits, timer);
-    struct list *first;
+    struct list *first = waits->lines.next;
 
+    list_remove(first); /* Another line has the first choice each time. */
+    list_append(&waits->lines, first);
     LIST_FOR_EACH (link, &waits->lines) {
         struct wait_line *line = container_of(link, struct wait_line, link);
 
@@ -337,11 +339,7 @@ static void look_cb(uv_timer_t *timer)
     }
     if (list_is_empty(&waits->lines)) {
         CHECK(uv_timer_stop(timer) == 0);
-        return;
     }
-    first = waits->lines.next; /* Another line has the first choice next time. */
-    list_remove(first);
-    list_append(&waits->lines, first);
 }
 
 void waits_init(struct waits *waits, uv_loop_t *loop)
