@@ -151,6 +151,17 @@ def test_a_rollout_of_ranges_at_a_node_without_a_copy(company: caisson.Cluster, 
                                       Range=f"bytes={i % 3 * part}-{i % 3 * part + part - 1}"), 3)
 
 
+def test_a_rollout_of_ranges_while_a_holder_hangs(company: caisson.Cluster) -> None:
+    digest, holders, node = layer_that_a_node_lacks(company, random.Random(0).randbytes(2 * MIB))
+    for holder in holders():
+        company.pause(holder)
+        try:
+            all_succeed(lambda _: read_slowly(company, f"/v2/rush/app/blobs/{digest}", node, Range="bytes=1-1000"))
+        finally:
+            company.resume(holder)
+        company.wait_ready()
+
+
 @pytest.mark.parametrize("login", (CI, None), ids=("account", "visitors"))
 def test_long_reads(company: caisson.Cluster, login: Login) -> None:
     digest = push_artifact(company, "public/app", b"long reads", tag="1")["digest"]
