@@ -222,7 +222,7 @@ def settings():
         Story(Step("importUser"), Step("deleteUser", note="after an import"), user="trial{n}"),
         Story(Step("putGroup", lambda site, _: {"members": [f"user{i}" for i in range(site.size.users)], **rights}),
               Step("deleteGroup"), group="trial"),
-        Story(Step("putRobot", {"person": USER, **rights}),
+        Story(Step("putRobot", {"person": USER, **rights}), Step("updateRobot", {"person": USER, **rights}),
               Step("rotateRobotKey", keep=lambda answer: {"key": answer.json()["key"][:12]}), Step("deleteRobotKey"),
               Step("putScanner", lambda site, _: {"tool": "trivy", "key": site.signer.pem, "database": "db/trivy:2",
                                                   "repositories": ["other/**"]}),

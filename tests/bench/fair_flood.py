@@ -1,4 +1,4 @@
-"""One request, repeated on many connections at once by one thread."""
+"""Requests on many connections at once, by one thread."""
 import collections
 import contextlib
 import http.client
@@ -16,9 +16,10 @@ DRAIN_SECONDS = 60
 
 
 class Link:
-    """A connection with one request outstanding."""
+    """A connection with one request outstanding. number: that of its script. place: that of the request in it."""
 
-    def __init__(self, port):
+    def __init__(self, port, number, place):
+        self.number, self.place = number, place
         self.socket = socket.create_connection(("127.0.0.1", port))
         self.head, self.status, self.left, self.body = b"", None, None, []
 
@@ -55,19 +56,27 @@ class Link:
 
 
 class Flood:
-    """`statuses` counts the answers, including those that have only begun. `success` is one below 300, if possible
-    with a body, or None."""
+    """scripts: for each connection, the requests that it sends in turn. `statuses` counts the answers to the last
+    request of the scripts, including those that have only begun. `successes` has one such answer below 300 for each
+    script that got any, by its number, and if possible with a body."""
 
-    def __init__(self, port, request, connections):
-        self.port, self.request, self.connections = port, request, connections
-        self.statuses, self.success, self.links, self.poll = collections.Counter(), None, {}, select.poll()
+    def __init__(self, port, scripts):
+        self.port, self.scripts = port, scripts
+        self.statuses, self.successes, self.links, self.poll = collections.Counter(), {}, {}, select.poll()
 
-    def _open(self):
-        link = Link(self.port)
+    def _count(self, link, status):
+        if link.place == len(self.scripts[link.number]) - 1:
+            self.statuses[status] += 1
+            kept = self.successes.get(link.number)
+            if status != "cut" and status < 300 and link.left in (0, None) and (kept is None or not kept.body):
+                self.successes[link.number] = link.answer()
+
+    def _open(self, number, place):
+        link = Link(self.port, number, place)
         self.links[link.socket.fileno()] = link
         self.poll.register(link.socket, select.POLLIN)
         with contextlib.suppress(OSError):  # The next read reports it.
-            link.send(self.request)
+            link.send(self.scripts[number][place])
 
     def _close(self, link):
         self.poll.unregister(link.socket)
@@ -75,20 +84,20 @@ class Flood:
         link.reset()
 
     def _serve(self, link, repeats):
+        following = (link.place + 1) % len(self.scripts[link.number])
         try:
             if not link.take():
                 return
-            self.statuses[link.status] += 1
-            if link.status < 300 and (self.success is None or not self.success.body):
-                self.success = link.answer()
+            self._count(link, link.status)
             if repeats and b"connection: close" not in link.head.lower():
-                link.send(self.request)
+                link.place = following
+                link.send(self.scripts[link.number][following])
                 return
         except OSError:
-            self.statuses["cut"] += 1
+            self._count(link, "cut")
         self._close(link)
         if repeats:
-            self._open()
+            self._open(link.number, following)
 
     def _run_until(self, end, repeats):
         while self.links and time.monotonic() < end:
@@ -96,16 +105,18 @@ class Flood:
                 self._serve(self.links[number], repeats)
 
     def run(self, seconds, drains):
-        """drains: afterwards, wait for the outstanding answers, so that no change is still under way."""
+        """drains: afterwards, wait for the outstanding answers, so that no change is still under way. With 0
+        seconds, each connection sends one request."""
         end = time.monotonic() + seconds
         try:
-            for _ in range(self.connections):
-                self._open()
+            for number, script in enumerate(self.scripts):
+                self._open(number, number % len(script))
             self._run_until(end, True)
             if drains:
                 self._run_until(end + DRAIN_SECONDS, False)
         finally:
             for link in list(self.links.values()):
-                self.statuses.update([link.status] if link.status else [])
+                if link.status:
+                    self._count(link, link.status)
                 self._close(link)
         return self
