@@ -12,7 +12,6 @@
 constexpr unsigned STALL_TIMEOUTS = 4; /* Election time-outs. */
 constexpr unsigned BEHIND_STALLS = 2;
 constexpr unsigned HANG_STALLS = 3;
-constexpr unsigned FASTER_TIMES = 4;
 constexpr unsigned TICK_COUNTS_MS = 500; /* A longer gap between two ticks counts only as this. */
 constexpr unsigned SNAPSHOT_AGAIN_MS =
     5000; /* After a snapshot that did not replace the lost files. */
@@ -77,7 +76,7 @@ static bool has_better_disk(const struct health_of_other *other, const struct he
         return false;
     }
     /* It must have finished a probe after this member's wait began. */
-    return other->disk_wait_ms <= wait_ms / FASTER_TIMES &&
+    return other->disk_wait_ms <= wait_ms / HEALTH_FASTER_TIMES &&
            other->disk_wait_ms + other->told_ms_ago + DISK_WATCH_MS < wait_ms;
 }
 

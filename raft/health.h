@@ -24,6 +24,8 @@ struct gossip_state;
 /* The least limit. It exceeds the pause between two probes plus that between two reports, so that a
  * stall of all disks shows in the others' reports before any member compares itself with them. */
 constexpr unsigned HEALTH_STALL_MS = 2500;
+/* Only a disk that is this many times as fast counts as better. */
+constexpr unsigned HEALTH_FASTER_TIMES = 4;
 
 struct health {
     enum member_health own;

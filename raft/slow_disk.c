@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
+#include "raft/disk/storage.h"
 #include "raft/health.h"
 
 /* The highest index that a majority without this member has stored; 0: there is no such
@@ -61,18 +62,56 @@ static void count_wait(struct consensus *consensus, uint64_t now, uint64_t waite
     }
 }
 
+static void step_down(struct consensus *consensus, uint64_t now, const char *cause)
+{
+    struct reason why;
+
+    if (consensus->raft.state == RAFT_LEADER && now >= consensus->slow_disk.again_ms &&
+        consensus_transfer(consensus, 0, &why) == OK) {
+        consensus->slow_disk.again_ms = now + 2 * (uint64_t)consensus->election_timeout_ms;
+        LOG_WARN("this node is stepping down as leader, because %s", cause);
+    }
+}
+
 /* Also as a new leader, whose first entry may never be stored. */
 static void hand_over_if_sick(struct consensus *consensus, uint64_t now)
 {
     const struct health *health = &consensus->health;
-    bool should_go = health->own == HEALTH_WORKER_HANGS ||
-                     (health_has_bad_disk(health->own) && health->is_dispensable);
-    struct reason why;
 
-    if (consensus->raft.state == RAFT_LEADER && should_go && now >= consensus->slow_disk.again_ms &&
-        consensus_transfer(consensus, 0, &why) == OK) {
-        consensus->slow_disk.again_ms = now + 2 * (uint64_t)consensus->election_timeout_ms;
-        LOG_WARN("this node is stepping down as leader, because %s", health_text(health->own));
+    if (health->own == HEALTH_WORKER_HANGS ||
+        (health_has_bad_disk(health->own) && health->is_dispensable)) {
+        step_down(consensus, now, health_text(health->own));
+    }
+}
+
+/* Only a new entry is chosen, since the others' time for an older one is not known. */
+static void observe_entry(struct consensus *consensus, uint64_t now)
+{
+    struct slow_disk *slow = &consensus->slow_disk;
+    uint64_t stored = consensus->raft.last_stored, last = raft_last_index(&consensus->raft);
+
+    if (slow->entry.index <= stored) {
+        bool is_new = slow->last_index != 0 && last > slow->last_index && last > stored;
+
+        slow->entry = (struct slow_entry){.index = is_new ? last : 0, .seen_ms = now};
+    }
+    slow->last_index = last;
+    if (slow->entry.index != 0 && slow->entry.others_ms == 0 &&
+        others_have(consensus) >= slow->entry.index) {
+        slow->entry.others_ms = now;
+    }
+}
+
+/* The write's age comes from the log's thread, so a busy loop does not add to it. */
+static void hand_over_if_hung(struct consensus *consensus, uint64_t now)
+{
+    const struct slow_entry *entry = &consensus->slow_disk.entry;
+    uint64_t limit_ms = (uint64_t)consensus->election_timeout_ms * SLOW_DISK_HUNG_PERCENT / 100;
+    uint64_t wait_ms = entry->others_ms != 0 ? storage_wait_ms(consensus->io.storage) : 0;
+
+    if (wait_ms >= limit_ms && wait_ms >= SLOW_DISK_HUNG_MS &&
+        wait_ms >= HEALTH_FASTER_TIMES * (entry->others_ms - entry->seen_ms)) {
+        step_down(consensus, now, "its write to the log hangs, while the others' have ended");
     }
 }
 
@@ -92,6 +131,7 @@ void slow_disk_tick(struct consensus *consensus)
         return;
     }
     slow->led_ms = slow->led_ms != 0 ? slow->led_ms : now;
+    observe_entry(consensus, now);
     if (slow->index != 0 && stored >= slow->index) {
         slow->index = 0;
         count_wait(consensus, now, now - slow->since_ms);
@@ -101,4 +141,5 @@ void slow_disk_tick(struct consensus *consensus)
         slow->index = index;
         slow->since_ms = now;
     }
+    hand_over_if_hung(consensus, now);
 }

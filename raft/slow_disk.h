@@ -11,7 +11,11 @@
  * the voters more syncs: so a new leader stays for a while.
  *
  * A leader whose disk hangs or fails (raft/health.h) hands over at once, if the others can do
- * without it. So does a leader whose first worker hangs. The hand-over needs no write here. */
+ * without it. So does a leader whose first worker hangs. The hand-over needs no write here.
+ *
+ * That verdict has to wait for the others' reports of their disks. A waiting entry is evidence that
+ * comes sooner: the leader also hands over if a majority of the others stored an entry quickly, and
+ * its own write of it has still not ended. */
 
 struct consensus;
 
@@ -22,9 +26,21 @@ constexpr unsigned SLOW_DISK_TIMES = 5;      /* This many of them... */
 constexpr unsigned SLOW_DISK_WITHIN = 10000; /* ...within this many ms. */
 constexpr unsigned SLOW_DISK_LED =
     20000; /* A leader counts no waits before it has led for this long. */
+/* How long that write may take, in percent of the election time-out, and at least. */
+constexpr unsigned SLOW_DISK_HUNG_PERCENT = 250;
+constexpr unsigned SLOW_DISK_HUNG_MS = 1500;
+
+/* One entry that this leader has not stored yet, observed since the tick after it was appended. */
+struct slow_entry {
+    uint64_t index; /* 0: none. */
+    uint64_t seen_ms;
+    uint64_t others_ms; /* When a majority without this member had it; 0: not yet. */
+};
 
 struct slow_disk {
     /* Private. */
+    struct slow_entry entry;
+    uint64_t last_index;      /* Of the log, at the last tick. */
     uint64_t index, since_ms; /* Stored by the others, but not here; 0: none. */
     uint64_t led_ms;          /* When this member became leader; 0: it is not. */
     uint64_t first_ms;        /* The time of the first wait that is counted in times. */

@@ -89,6 +89,15 @@ def test_a_disk_hangs_in_an_idle_cluster(cluster, is_leader, calls):
     check_that_it_returns(cluster, sick, *pushed)
 
 
+def test_a_write_that_only_the_leader_cannot_store_moves_leadership(cluster):
+    """The leader does not wait until it counts as sick, which needs the others' reports."""
+    sick = cluster.leader()
+    wait_for_push(cluster, sick, "before")
+    faults(cluster, sick).sync_us = fault_io.FOREVER
+    wait_for_push(cluster, others(sick)[0], "after")
+    assert "stepping down as leader, because its write to the log hangs" in cluster.log(sick), cluster.logs()
+
+
 def test_the_leaders_first_worker_hangs(nodes):
     cluster = nodes(3, binary=harness.DEBUG)
     sick = cluster.leader()
