@@ -39,6 +39,7 @@
 struct attachments {
     struct worker *worker;
     bool is_busy, is_closing;
+    bool may_search, is_found; /* These belong to the thread that searches. */
     void (*closed_cb)(void *data);
     void *closed_data;
     /* The merge under way. */
@@ -74,6 +75,9 @@ void attachments_close(struct attachments *attachments, void (*closed_cb)(void *
     attachments->is_closing = true;
     attachments->closed_cb = closed_cb;
     attachments->closed_data = data;
+    if (attachments->is_found) {
+        buffer_release(&attachments->names);
+    }
     if (!attachments->is_busy) {
         closed(attachments);
     }
@@ -238,16 +242,21 @@ static void copy_merge(struct attachments *attachments, const struct attachment_
     }
 }
 
-void attachments_consider(struct attachments *attachments, const char *id)
+void attachments_begin_search(struct attachments *attachments)
+{
+    PRE(!attachments->is_found && !attachments->is_closing);
+    attachments->may_search = !attachments->is_busy;
+}
+
+void attachments_search(struct attachments *attachments, const char *id)
 {
     struct manifest_record ours = {.size = 0};
     struct attachment_merge merge;
     struct evaluation evaluation;
     struct promotion promotion;
     struct catalog_txn txn;
-    bool is_found = false;
 
-    if (attachments->is_busy || attachments->is_closing) {
+    if (!attachments->may_search || attachments->is_found) {
         return;
     }
     catalog_read(attachments->worker->catalog, &txn);
@@ -256,10 +265,11 @@ void attachments_consider(struct attachments *attachments, const char *id)
         struct reason why; /* The promotion's evaluation shows it. */
 
         evaluate_stored(&txn, &promotion, now_ms, &evaluation);
-        is_found = promotion.state == PROMOTION_OPEN && merge_find(&txn, &promotion, &merge) &&
-                   merge_admit(&txn, &promotion, &merge, now_ms, &why) == OK &&
-                   catalog_manifest(&txn, merge.source, &merge.ours, &ours) == OK;
-        if (is_found) {
+        attachments->is_found = promotion.state == PROMOTION_OPEN &&
+                                merge_find(&txn, &promotion, &merge) &&
+                                merge_admit(&txn, &promotion, &merge, now_ms, &why) == OK &&
+                                catalog_manifest(&txn, merge.source, &merge.ours, &ours) == OK;
+        if (attachments->is_found) {
             snprintf(attachments->promotion, sizeof attachments->promotion, "%s", id);
             snprintf(attachments->media_type, sizeof attachments->media_type, "%.*s",
                      BYTES_ARG(ours.media_type));
@@ -268,7 +278,12 @@ void attachments_consider(struct attachments *attachments, const char *id)
         promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
-    if (is_found) {
+}
+
+void attachments_merge(struct attachments *attachments)
+{
+    if (attachments->is_found) {
+        attachments->is_found = false;
         attachments->is_busy = true;
         attachments->load_ours.data = attachments->load_theirs.data = attachments;
         buffer_init(&attachments->ours, MANIFEST_SIZE_MAX);

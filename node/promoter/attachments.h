@@ -9,9 +9,13 @@ struct attachments;
 struct worker;
 
 struct attachments *attachments_open(struct worker *worker);
-/* Merge the first such tag of this promotion. Does nothing while another merge is under way: the
- * promoter finds the tag again. */
-void attachments_consider(struct attachments *attachments, const char *promotion);
+/* Finding such a tag evaluates the promotion, so it is a step of its own, for any thread. Call
+ * these three in their order, the second for any number of promotions, and the others on the loop.
+ * They merge the first such tag. They do nothing if another merge was under way at the beginning:
+ * the promoter finds the tag again. */
+void attachments_begin_search(struct attachments *attachments);
+void attachments_search(struct attachments *attachments, const char *promotion);
+void attachments_merge(struct attachments *attachments);
 /* Let a merge under way finish, then call closed_cb; without one it runs inside this call. */
 void attachments_close(struct attachments *attachments, void (*closed_cb)(void *data), void *data);
 

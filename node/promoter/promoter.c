@@ -13,6 +13,7 @@
 #include "base/pool.h"
 #include "node/content/pull_check.h"
 #include "node/content/upkeep/reporter.h"
+#include "node/core/control/catalog_machine.h"
 #include "node/core/control/periodic.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
@@ -56,8 +57,9 @@
  * takes longer goes on beside the turns, which note in the promotion what it waits for.
  *
  * The watches read only changes, so that a thousand promotions waiting for approval cost nothing
- * while others push. A turn evaluates at most TURN_MAX, since the same loop serves clients. A large
- * promotion is evaluated in the pool instead, while the turn waits.
+ * while others push. A turn evaluates at most TURN_MAX, since the same loop serves clients. All
+ * else that grows with an image or a repository runs in the pool, while the turn waits: evaluating
+ * a large promotion, and the searches for webhook requests, merges and automatic changes.
  *
  * Beside the turns, new evidence for open promotions is verified, one promotion after the other.
  * Each finding is a log entry, which wakes the watch again.
@@ -85,6 +87,9 @@ constexpr int SPACING_MS = 3;
 /* Evaluations of large promotions take at most this part of the time. That also spaces their
  * commands, which a user can cause with each attachment, and which hold up apply. */
 constexpr int LARGE_REST_FACTOR = 5;
+/* An automatic request that keeps the control thread busy for this long is the last of its turn, so
+ * that a pause follows it (node/core/control/batch_pause.h). */
+constexpr uint64_t TAKE_SLOW_NS = 20000000;
 /* How long a turn waits for a check, so that promotions usually commit in their order. */
 constexpr int CHECK_WAIT_MS = 50;
 /* A check that takes longer than this is worth a note. */
@@ -130,14 +135,20 @@ struct promoter {
     char unverified[TURN_MAX][PROMOTION_ID_SIZE + 1], work[TURN_MAX][PROMOTION_ID_SIZE + 1];
     char lacking[TURN_MAX][PROMOTION_ID_SIZE + 1];
     size_t next, next_awaited, next_lacking;
-    struct pool_work large;
-    struct due large_due; /* The pool has examined it. */
+    struct pool_work aside; /* The step of the turn that runs in the pool. */
+    struct due large_due;   /* The pool has examined it. */
     struct list attempts;
     struct attempt *current; /* The one that the turn waits for; NULL: none. */
     struct verify verify;
     char queue[QUEUE_MAX][PROMOTION_ID_SIZE + 1];
     size_t n_queued;
     bool is_verifying;
+    struct pool_work finding; /* It sets wanted, for the promotion `verified`. */
+    char verified[PROMOTION_ID_SIZE + 1];
+    struct evidence_wanted wanted;
+    struct buffer *change; /* The pool writes the command for an automatic change here. */
+    bool has_change;
+    uint64_t busy_ns;           /* catalog_machine_busy_ns() when that was proposed. */
     size_t n_taken;             /* Changes taken in this turn. */
     uint64_t turn_ms, large_ms; /* By steady clock: the last turn, and the next large promotion. */
     bool is_busy;               /* A proposal or the pool works, and no turn may start. */
@@ -177,6 +188,7 @@ static void close_next(void *data)
 }
 
 static void propose_next(struct promoter *promoter);
+static void turn_later(struct promoter *promoter);
 
 static void log_decision(enum error error, const struct command_result *result)
 {
@@ -211,25 +223,51 @@ static void taken_cb(struct periodic_proposal *request, enum error error,
     } else if (promotion_result_read(result->body, &taken) == OK && taken.id.size > 0) {
         LOG_INFO("promotion %.*s: requested automatically", BYTES_ARG(taken.id));
     }
+    if (promoter->n_taken < TURN_MAX &&
+        catalog_machine_busy_ns() - promoter->busy_ns > TAKE_SLOW_NS) {
+        promoter->n_taken = TURN_MAX;
+    }
     if (!periodic_is_closing(&promoter->job)) {
         propose_next(promoter);
+    }
+}
+
+static void take_run(struct pool_work *work)
+{
+    struct promoter *promoter = container_of(work, struct promoter, aside);
+
+    promoter->has_change = automatic_watch_next(
+        promoter->automatic, agreed_stamp_ms(promoter->worker), promoter->change);
+}
+
+static void take_done(struct pool_work *work)
+{
+    struct promoter *promoter = container_of(work, struct promoter, aside);
+
+    if (!periodic_end(&promoter->job)) {
+        buffer_release(promoter->change);
+    } else if (promoter->has_change) {
+        promoter->n_taken++;
+        promoter->busy_ns = catalog_machine_busy_ns();
+        FAILPOINT("promoter.before_take");
+        periodic_propose(&promoter->job, &promoter->propose, "request an automatic promotion",
+                         taken_cb);
+    } else {
+        promoter->is_busy = false;
+        turn_later(promoter);
     }
 }
 
 /* Returns false if there is no new change, or this turn has taken enough. */
 static bool take_next(struct promoter *promoter)
 {
-    if (promoter->n_taken >= TURN_MAX) {
+    if (promoter->n_taken >= TURN_MAX ||
+        !automatic_watch_has_work(promoter->automatic, agreed_stamp_ms(promoter->worker))) {
         return false;
     }
-    if (!automatic_watch_next(promoter->automatic, agreed_stamp_ms(promoter->worker),
-                              periodic_command(&promoter->propose))) {
-        return false;
-    }
-    promoter->n_taken++;
-    FAILPOINT("promoter.before_take");
-    periodic_propose(&promoter->job, &promoter->propose, "request an automatic promotion",
-                     taken_cb);
+    promoter->change = periodic_command(&promoter->propose);
+    periodic_begin(&promoter->job);
+    pool_start(&promoter->worker->loop, &promoter->aside, take_run, take_done);
     return true;
 }
 
@@ -409,8 +447,6 @@ static bool sync_next(struct promoter *promoter)
     return true;
 }
 
-static void turn_later(struct promoter *promoter);
-
 static void propose_next(struct promoter *promoter)
 {
     promoter->is_busy = commit_next(promoter) || await_next(promoter) || sync_next(promoter) ||
@@ -437,15 +473,17 @@ static void verified_cb(struct verify *verify, size_t n_recorded)
 }
 
 /* Find the wanted evidence again: it may have changed since the watch found it. */
-static void find_wanted(struct promoter *promoter, const char *id, struct evidence_wanted *out)
+static void find_run(struct pool_work *work)
 {
+    struct promoter *promoter = container_of(work, struct promoter, finding);
+    struct evidence_wanted *out = &promoter->wanted;
     struct promotion promotion;
     struct evaluation evaluation;
     struct catalog_txn txn;
 
     *out = (struct evidence_wanted){};
     catalog_read(promoter->worker->catalog, &txn);
-    if (promotion_load(&txn, bytes_of_string(id), &promotion) == OK) {
+    if (promotion_load(&txn, bytes_of_string(promoter->verified), &promotion) == OK) {
         evaluate_stored(&txn, &promotion, agreed_time_ms(promoter->worker), &evaluation);
         evidence_wanted_find(&txn, &promotion, &evaluation, agreed_time_ms(promoter->worker), out);
         promotion_destroy(&promotion);
@@ -453,20 +491,29 @@ static void find_wanted(struct promoter *promoter, const char *id, struct eviden
     catalog_read_end(&txn);
 }
 
+static void find_done(struct pool_work *work)
+{
+    struct promoter *promoter = container_of(work, struct promoter, finding);
+
+    if (promoter->wanted.n > 0 && !periodic_is_closing(&promoter->job)) {
+        verify_start(promoter->worker, &promoter->verify, &promoter->wanted, verified_cb);
+    } else {
+        evidence_wanted_release(&promoter->wanted);
+        verified_cb(&promoter->verify, 0);
+    }
+}
+
 static void verify_next(struct promoter *promoter)
 {
-    struct evidence_wanted wanted = {};
-
-    while (!promoter->is_verifying && promoter->n_queued > 0) {
-        find_wanted(promoter, promoter->queue[0], &wanted);
-        memmove(promoter->queue[0], promoter->queue[1],
-                --promoter->n_queued * sizeof promoter->queue[0]);
-        if (wanted.n > 0) {
-            promoter->is_verifying = true;
-            periodic_begin(&promoter->job);
-            verify_start(promoter->worker, &promoter->verify, &wanted, verified_cb);
-        }
+    if (promoter->is_verifying || promoter->n_queued == 0) {
+        return;
     }
+    memcpy(promoter->verified, promoter->queue[0], sizeof promoter->verified);
+    memmove(promoter->queue[0], promoter->queue[1],
+            --promoter->n_queued * sizeof promoter->queue[0]);
+    promoter->is_verifying = true;
+    periodic_begin(&promoter->job);
+    pool_start(&promoter->worker->loop, &promoter->finding, find_run, find_done);
 }
 
 static void enqueue(struct promoter *promoter, const char id[PROMOTION_ID_SIZE + 1])
@@ -501,10 +548,6 @@ static void take_results(struct promoter *promoter)
     const struct watch_turn *turn = &promoter->turn;
 
     CHECK(turn->n_due <= TURN_MAX && turn->n_unverified <= TURN_MAX && turn->n_work <= TURN_MAX);
-    for (size_t i = 0; i < turn->n_work; i++) {
-        webhooks_consider(promoter->webhooks, promoter->work[i]);
-        attachments_consider(promoter->attachments, promoter->work[i]);
-    }
     promoter->next = promoter->next_awaited = promoter->next_lacking = promoter->n_taken = 0;
     for (size_t i = 0; i < turn->n_unverified; i++) {
         enqueue(promoter, promoter->unverified[i]);
@@ -514,24 +557,35 @@ static void take_results(struct promoter *promoter)
     propose_next(promoter);
 }
 
-static void large_run(struct pool_work *work)
+/* The rest of a turn's reading: its large promotion, and the work outside the log. */
+static void finish_run(struct pool_work *work)
 {
-    struct promoter *promoter = container_of(work, struct promoter, large);
+    struct promoter *promoter = container_of(work, struct promoter, aside);
     const uint64_t began_ms = clock_monotonic_ms();
     const size_t n_due = promoter->turn.n_due;
 
-    promotion_watch_finish(promoter->watch, &promoter->turn);
+    if (promoter->turn.has_large) {
+        promotion_watch_finish(promoter->watch, &promoter->turn);
+    }
     if (promoter->turn.n_due > n_due) {
         examine(promoter, bytes_of_string(promoter->due[n_due]), &promoter->large_due);
     }
-    promoter->large_ms = began_ms + (clock_monotonic_ms() - began_ms) * LARGE_REST_FACTOR;
+    for (size_t i = 0; i < promoter->turn.n_work; i++) {
+        webhooks_search(promoter->webhooks, promoter->work[i]);
+        attachments_search(promoter->attachments, promoter->work[i]);
+    }
+    if (promoter->turn.has_large) {
+        promoter->large_ms = began_ms + (clock_monotonic_ms() - began_ms) * LARGE_REST_FACTOR;
+    }
 }
 
-static void large_done(struct pool_work *work)
+static void finish_done(struct pool_work *work)
 {
-    struct promoter *promoter = container_of(work, struct promoter, large);
+    struct promoter *promoter = container_of(work, struct promoter, aside);
 
     if (periodic_end(&promoter->job)) {
+        webhooks_send(promoter->webhooks);
+        attachments_merge(promoter->attachments);
         take_results(promoter);
     }
 }
@@ -567,10 +621,12 @@ static void turn(struct promoter *promoter)
         atomic_store(&promoter->has_changed, false);
     }
     promotion_watch_turn(promoter->watch, &promoter->turn);
-    if (promoter->turn.has_large) {
+    if (promoter->turn.has_large || promoter->turn.n_work > 0) {
         promoter->is_busy = true;
+        webhooks_begin_search(promoter->webhooks);
+        attachments_begin_search(promoter->attachments);
         periodic_begin(&promoter->job);
-        pool_start(&promoter->worker->loop, &promoter->large, large_run, large_done);
+        pool_start(&promoter->worker->loop, &promoter->aside, finish_run, finish_done);
     } else {
         take_results(promoter);
     }

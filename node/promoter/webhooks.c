@@ -73,6 +73,11 @@ struct webhooks {
     struct errand_turn turn; /* Where the last attempt of any delivery left off. */
     struct list deliveries;
     unsigned n_deliveries, n_posting;
+    /* These belong to the thread that searches. An id stays known if its delivery ends meanwhile,
+     * because the search may not see the answer yet. */
+    char known[DELIVERIES_MAX][WEBHOOK_ID_SIZE + 1];
+    size_t n_known;
+    struct list found; /* New deliveries, which have no timer yet. */
     bool is_closing;
     void (*closed_cb)(void *data);
     void *closed_data;
@@ -89,6 +94,7 @@ struct webhooks *webhooks_open(struct worker *worker)
     outbound_rules_webhooks(worker->self->config, worker->catalog, &rules);
     webhooks->outbound = outbound_open(&worker->loop, &rules);
     list_init(&webhooks->deliveries);
+    list_init(&webhooks->found);
     return webhooks;
 }
 
@@ -100,17 +106,22 @@ static void outbound_closed_cb(void *data)
     free(webhooks);
 }
 
+static void delivery_free(struct delivery *delivery)
+{
+    list_remove(&delivery->link);
+    json_decref(delivery->document);
+    free((char *)(uintptr_t)delivery->settings.url);
+    free((char *)(uintptr_t)delivery->settings.secret);
+    free(delivery);
+}
+
 static void delivery_closed_cb(uv_handle_t *handle)
 {
     struct delivery *delivery = handle->data;
     struct webhooks *webhooks = delivery->webhooks;
 
-    list_remove(&delivery->link);
     webhooks->n_deliveries--;
-    json_decref(delivery->document);
-    free((char *)(uintptr_t)delivery->settings.url);
-    free((char *)(uintptr_t)delivery->settings.secret);
-    free(delivery);
+    delivery_free(delivery);
     if (webhooks->is_closing && webhooks->n_deliveries == 0) {
         outbound_close(webhooks->outbound, outbound_closed_cb, webhooks);
     }
@@ -135,6 +146,9 @@ void webhooks_close(struct webhooks *webhooks, void (*closed_cb)(void *data), vo
     webhooks->is_closing = true;
     webhooks->closed_cb = closed_cb;
     webhooks->closed_data = data;
+    LIST_FOR_EACH (found, &webhooks->found) {
+        delivery_free(container_of(found, struct delivery, link));
+    }
     if (webhooks->n_deliveries == 0) {
         outbound_close(webhooks->outbound, outbound_closed_cb, webhooks);
         return;
@@ -295,10 +309,20 @@ struct considering {
     const struct promotion *promotion;
 };
 
-static bool is_under_way(const struct webhooks *webhooks, const char *id)
+void webhooks_begin_search(struct webhooks *webhooks)
 {
+    PRE(list_is_empty(&webhooks->found));
+    webhooks->n_known = 0;
     LIST_FOR_EACH (item, &webhooks->deliveries) {
-        if (strcmp(container_of(item, struct delivery, link)->id, id) == 0) {
+        memcpy(webhooks->known[webhooks->n_known++], container_of(item, struct delivery, link)->id,
+               sizeof webhooks->known[0]);
+    }
+}
+
+static bool is_known(const struct webhooks *webhooks, const char *id)
+{
+    for (size_t i = 0; i < webhooks->n_known; i++) {
+        if (strcmp(webhooks->known[i], id) == 0) {
             return true;
         }
     }
@@ -314,15 +338,12 @@ static bool visit_gate(void *data, const struct gate *gate, const struct webhook
     struct delivery *delivery;
 
     webhook_id(considering->txn, promotion, gate->id, id);
-    if (webhooks->n_deliveries >= DELIVERIES_MAX || is_under_way(webhooks, id)) {
-        return webhooks->n_deliveries < DELIVERIES_MAX;
+    if (webhooks->n_known >= DELIVERIES_MAX || is_known(webhooks, id)) {
+        return webhooks->n_known < DELIVERIES_MAX;
     }
+    memcpy(webhooks->known[webhooks->n_known++], id, sizeof id);
     delivery = memory_zero(sizeof *delivery);
     delivery->webhooks = webhooks;
-    delivery->post = (struct post){.worker = webhooks->worker,
-                                   .outbound = webhooks->outbound,
-                                   .cb = posted_cb,
-                                   .turn = webhooks->turn};
     memcpy(delivery->id, id, sizeof id);
     snprintf(delivery->promotion, sizeof delivery->promotion, "%.*s", BYTES_ARG(promotion->id));
     snprintf(delivery->gate, sizeof delivery->gate, "%s", gate->id);
@@ -331,15 +352,11 @@ static bool visit_gate(void *data, const struct gate *gate, const struct webhook
     delivery->settings.url = bytes_to_string(bytes_of_string(settings->url));
     delivery->settings.secret = bytes_to_string(bytes_of_string(settings->secret));
     prepare_body(delivery, considering->txn, promotion);
-    list_append(&webhooks->deliveries, &delivery->link);
-    webhooks->n_deliveries++;
-    CHECK(uv_timer_init(&webhooks->worker->loop, &delivery->timer) == 0);
-    delivery->timer.data = delivery;
-    uv_timer_start(&delivery->timer, try_cb, 0, 0);
+    list_append(&webhooks->found, &delivery->link);
     return true;
 }
 
-void webhooks_consider(struct webhooks *webhooks, const char *id)
+void webhooks_search(struct webhooks *webhooks, const char *id)
 {
     struct considering considering = {.webhooks = webhooks};
     struct pipeline *pipeline = NULL;
@@ -364,4 +381,27 @@ void webhooks_consider(struct webhooks *webhooks, const char *id)
         promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
+}
+
+static void delivery_start(struct delivery *delivery)
+{
+    struct webhooks *webhooks = delivery->webhooks;
+
+    delivery->post = (struct post){.worker = webhooks->worker,
+                                   .outbound = webhooks->outbound,
+                                   .cb = posted_cb,
+                                   .turn = webhooks->turn};
+    list_remove(&delivery->link);
+    list_append(&webhooks->deliveries, &delivery->link);
+    webhooks->n_deliveries++;
+    CHECK(uv_timer_init(&webhooks->worker->loop, &delivery->timer) == 0);
+    delivery->timer.data = delivery;
+    uv_timer_start(&delivery->timer, try_cb, 0, 0);
+}
+
+void webhooks_send(struct webhooks *webhooks)
+{
+    LIST_FOR_EACH (found, &webhooks->found) {
+        delivery_start(container_of(found, struct delivery, link));
+    }
 }

@@ -9,8 +9,12 @@ struct webhooks;
 struct worker;
 
 struct webhooks *webhooks_open(struct worker *worker);
-/* Send each request that this promotion waits for, unless it is already under way. */
-void webhooks_consider(struct webhooks *webhooks, const char *promotion);
+/* Finding the requests may walk over large images, so it is a step of its own, for any thread. Call
+ * these three in their order, the second for any number of promotions, and the others on the loop.
+ * They send each request that those promotions wait for, unless it was already under way. */
+void webhooks_begin_search(struct webhooks *webhooks);
+void webhooks_search(struct webhooks *webhooks, const char *promotion);
+void webhooks_send(struct webhooks *webhooks);
 /* Give up the requests under way; closed_cb runs later, from the loop. */
 void webhooks_close(struct webhooks *webhooks, void (*closed_cb)(void *data), void *data);
 

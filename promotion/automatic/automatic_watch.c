@@ -658,7 +658,7 @@ static bool is_search_due(const struct automatic_watch *watch, uint64_t now_ms)
            (watch->is_all || watch->has_news || (watch->wake_ms != 0 && now_ms >= watch->wake_ms));
 }
 
-bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
+bool automatic_watch_has_work(struct automatic_watch *watch, uint64_t now_ms)
 {
     if (watch->follower_ms > now_ms) { /* The clocks were set back. */
         watch->follower_ms = watch->wake_ms = now_ms;
@@ -666,6 +666,15 @@ bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct
     /* Also during a search, because the catalog keeps its changes only for a while. */
     if (!catalog_changes(watch->catalog, &watch->cursor, visit_change, watch)) {
         watch->is_all = true;
+    }
+    return watch->state != SEARCH_NONE || watch->next < watch->n_found ||
+           is_search_due(watch, now_ms);
+}
+
+bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out)
+{
+    if (!automatic_watch_has_work(watch, now_ms)) {
+        return false;
     }
     if (watch->state != SEARCH_NONE || is_search_due(watch, now_ms)) {
         search_on(watch, now_ms);

@@ -22,6 +22,9 @@ void automatic_watch_close(struct automatic_watch *watch);
  * promotion. Returns false, with out unchanged, if there is none, or if it has to rest first: ask
  * again every second or sooner. It also returns false if the search needs another step. */
 bool automatic_watch_next(struct automatic_watch *watch, uint64_t now_ms, struct buffer *out);
+/* Reads the catalog's changes, which is cheap. False: automatic_watch_next() has nothing to do.
+ * That function reads each repository whole, so a caller may leave it to another thread. */
+bool automatic_watch_has_work(struct automatic_watch *watch, uint64_t now_ms);
 /* True if the search needs another step: call automatic_watch_next() again soon. */
 bool automatic_watch_is_searching(const struct automatic_watch *watch);
 /* The work of all searches so far, which the watch exists to keep low. */
