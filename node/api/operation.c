@@ -547,6 +547,11 @@ static void work_run(struct exchange *exchange)
     run->call.work(run->call.state);
 }
 
+static void work_done(struct exchange *exchange)
+{
+    exchange_take_turn(exchange, change);
+}
+
 /* Must this node apply the next command before the run goes on? */
 static bool needs_to_see(const struct run *run)
 {
@@ -585,7 +590,7 @@ static void change(struct exchange *exchange)
     } else if (run->call.work != NULL) {
         CHECK(command->size == 0);
         buffer_release(command);
-        exchange_in_background(exchange, work_run, change);
+        exchange_in_background(exchange, work_run, work_done);
     } else if (run->call.wait != NULL) {
         CHECK(command->size == 0);
         buffer_release(command);

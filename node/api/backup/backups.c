@@ -1,12 +1,12 @@
 #include "node/api/backup/backups.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/pool.h"
 #include "base/text/document.h"
 #include "node/api/backup/state.h"
 #include "node/api/operation.h"
@@ -17,6 +17,7 @@
 #include "node/core/peers/peers.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
+#include "node/http/background.h"
 #include "node/http/exchange.h"
 #include "node/http/file.h"
 #include "node/http/handler/fresh.h"
@@ -86,7 +87,6 @@ static enum error backup_delete(struct api_call *call)
 /* The state is first written to an unnamed file: a catalog view must not stay open while a slow
  * client reads. */
 struct state_copy {
-    struct pool_work work;
     struct exchange *exchange;
     struct catalog_view *view;
     uint64_t index, size, next_check;
@@ -105,6 +105,9 @@ static enum error copy_sink(void *data, struct bytes piece)
     const struct worker *worker = exchange_worker(copy->exchange);
     enum error error = OK;
 
+    if (background_is_canceled()) {
+        return fail(&copy->why, ERROR_CANCELED, "the client has left");
+    }
     if (copy->size >= copy->next_check) {
         copy->next_check = copy->size + SPACE_CHECK_BYTES;
         /* A stopping node does not wait for it: another node, or a later request, provides the
@@ -150,9 +153,9 @@ static enum error open_nameless(const char *directory, int *fd, struct reason *w
     return OK;
 }
 
-static void copy_work(struct pool_work *work)
+static void copy_run(void *data)
 {
-    struct state_copy *copy = container_of(work, struct state_copy, work);
+    struct state_copy *copy = data;
     const struct worker *worker = exchange_worker(copy->exchange);
     struct reason why = {""};
     struct digest state;
@@ -173,9 +176,9 @@ static void copy_work(struct pool_work *work)
     }
 }
 
-static void copy_work_cb(struct pool_work *work)
+static void copy_done(void *data)
 {
-    struct state_copy *copy = container_of(work, struct state_copy, work);
+    struct state_copy *copy = data;
     struct exchange *exchange = copy->exchange;
 
     catalog_view_close(copy->view);
@@ -221,12 +224,13 @@ static void answer_state(struct exchange *exchange)
     copy = memory_zero(sizeof *copy);
     copy->exchange = exchange;
     copy->fd = -1;
+    copy->error = ERROR_CANCELED; /* Unless copy_run() is called. */
     copy->has_inventory = exchange_query(exchange, "inventory", 0, &inventory) &&
                           bytes_equal_string(inventory, "true");
     copy->time_ms = agreed_time_ms(worker);
     copy->view = catalog_view_open(worker->catalog, &copy->index);
     exchange_hold(exchange);
-    pool_start(&worker->loop, &copy->work, copy_work, copy_work_cb);
+    exchange_await_background(exchange, false, copy_run, copy_done, copy);
 }
 
 static void get_state(struct exchange *exchange)

@@ -48,9 +48,8 @@ static void find_missing(void *state)
     search->has_seen_all_missing = search->missing.cursor.algorithm == 0;
 }
 
-static void keep_present(void *state)
+static void keep_present(struct claim_search *search)
 {
-    struct claim_search *search = state;
     size_t n = 0;
 
     for (size_t i = 0; i < search->n; i++) {
@@ -73,12 +72,23 @@ static void find_lost(struct catalog_txn *txn, struct claim_search *search)
         if (catalog_blob_is_lost(txn, &blob)) {
             search->digests[search->n++] = digest;
         }
-        /* This runs on the loop, so a step reads only a part of a large catalog. */
+        /* Short steps let other work have the background thread. */
         if (search->n == CLAIM_BATCH || ++n_seen == 20 * CLAIM_BATCH) {
             return;
         }
     }
     search->is_at_end = true;
+}
+
+static void find_present(void *state)
+{
+    struct claim_search *search = state;
+    struct catalog_txn txn;
+
+    catalog_read(search->missing.catalog, &txn);
+    find_lost(&txn, search);
+    catalog_read_end(&txn);
+    keep_present(search);
 }
 
 static enum error claim_post(struct api_call *call)
@@ -104,8 +114,7 @@ static enum error claim_post(struct api_call *call)
     } else if (!search->is_at_end) {
         search->blobs = call->worker->content->blobs;
         search->as_of_ms = copy_time_begin(call->worker);
-        find_lost(call->txn, search);
-        call->work = keep_present;
+        call->work = find_present;
     } else {
         call->answer = json_pack("{s:I}", "claimed", (json_int_t)search->n_claimed);
     }
