@@ -41,8 +41,8 @@ struct round {
     struct worker *worker;
     struct outbound *outbound; /* With the rules for webhooks. */
     json_t *own;               /* This node's report. */
-    struct asking *asking;     /* NULL: no other member is asked. */
-    json_t *reports;           /* By node, or JSON null for none. NULL: a member has asked. */
+    struct asking *asking;     /* NULL: a member has asked. */
+    json_t *reports;           /* By node, or JSON null for none. */
     json_t *gates;             /* The URLs and secrets that are being checked. */
     size_t n_checks, n_pending;
     struct task task;
@@ -113,8 +113,7 @@ static void answer_run(struct task *task)
     if (round->asking != NULL) {
         ask_members_own(round->asking, json_incref(round->own));
     } else {
-        exchange_answer_json(round->exchange, 200,
-                             round->reports != NULL ? answer_json(round) : json_incref(round->own));
+        exchange_answer_json(round->exchange, 200, json_incref(round->own));
     }
     outbound_close(round->outbound, closed_cb, round->exchange);
 }
@@ -323,32 +322,45 @@ static void round_free(void *data)
     free(round);
 }
 
-/* The caller ends with round_release(). */
 static struct round *round_open(struct exchange *exchange)
 {
     struct round *round = memory_zero(sizeof *round);
-    struct worker *worker = exchange_worker(exchange);
-    struct outbound_rules rules;
 
-    outbound_rules_webhooks(worker->self->config, worker->catalog, &rules);
     *round = (struct round){
         .exchange = exchange,
-        .worker = worker,
-        .outbound = outbound_open(&worker->loop, &rules),
+        .worker = exchange_worker(exchange),
+        .reports = json_object(),
         .own = json_pack("{s:{}, s:{}, s:{}, s:{}}", "webhook", "gate", "directory", "issuer"),
         .gates = json_object(),
         .n_pending = 1};
     exchange_set_data(exchange, round, round_free);
-    exchange_hold(exchange);
     return round;
+}
+
+static void round_start(struct round *round)
+{
+    struct worker *worker = round->worker;
+    struct outbound_rules rules;
+
+    outbound_rules_webhooks(worker->self->config, worker->catalog, &rules);
+    round->outbound = outbound_open(&worker->loop, &rules);
+    exchange_hold(round->exchange);
+    check_all(round);
+    round_release(round);
 }
 
 static void get_for_peer(struct exchange *exchange)
 {
-    struct round *round = round_open(exchange);
+    round_start(round_open(exchange));
+}
 
-    check_all(round);
-    round_release(round);
+static bool own_start(struct exchange *exchange, struct asking *asking)
+{
+    struct round *round = exchange_data(exchange);
+
+    round->asking = asking;
+    round_start(round);
+    return round->n_checks > 0; /* So the source, if any, has a valid name. */
 }
 
 static void member_answered(struct exchange *exchange, const struct member_answer *answer)
@@ -371,23 +383,20 @@ static void get_services(struct exchange *exchange)
                                     .answer_max = ERRAND_TEXT_MAX,
                                     .idle_ms = ASK_MEMBERS_MS + CHECKS_MS,
                                     .skips_silent = true,
-                                    .awaits_own = true,
+                                    .ask_self = own_start,
                                     .answered = member_answered,
                                     .done = members_answered};
     struct round *round = round_open(exchange);
     struct peers *peers = round->worker->peers;
     uint64_t members[PEERS_MAX];
 
-    round->reports = json_object();
     if (peers_members(peers, members) > 1) {
-        check_all(round);
-    }
-    if (round->n_checks > 0) { /* So the source, if any, has a valid name. */
         snprintf(target, sizeof target, PEER_PATH "?source=" BYTES_FMT,
                  BYTES_ARG(only_source(exchange)));
-        round->asking = ask_members(exchange, &ask);
+        ask_members(exchange, &ask);
+    } else {
+        members_answered(exchange);
     }
-    round_release(round);
 }
 
 const struct route routes_outside[] = {

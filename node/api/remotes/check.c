@@ -429,7 +429,7 @@ static void all_answered(struct exchange *exchange)
     bool is_ok = checks->failed_steps == NULL;
 
     exchange_answer_json(exchange, 200,
-                         json_pack("{s:b, s:O, s:O}", "ok", is_ok, "steps",
+                         json_pack("{s:b, s:O?, s:O}", "ok", is_ok, "steps",
                                    is_ok ? checks->own.steps : checks->failed_steps, "nodes",
                                    checks->nodes));
 }
@@ -437,6 +437,15 @@ static void all_answered(struct exchange *exchange)
 static void own_done(struct check *check)
 {
     ask_members_own(checks_of(check->exchange)->asking, check_json(check));
+}
+
+static bool own_start(struct exchange *exchange, struct asking *asking)
+{
+    struct checks *checks = checks_of(exchange);
+
+    checks->asking = asking;
+    check_start(&checks->own, exchange, own_done);
+    return true;
 }
 
 static void checks_release(void *data)
@@ -463,13 +472,12 @@ static void checks_start(struct api_call *call)
     snprintf(target, sizeof target, "/internal/v1/remote/check?repository=%s&tag=%s",
              checks->own.target.repository, checks->own.target.tag);
     checks->nodes = json_array();
-    checks->asking = ask_members(call->exchange, &(struct ask_members){.target = target,
-                                                                       .answer_max = CHECK_SIZE_MAX,
-                                                                       .idle_ms = CHECK_MS,
-                                                                       .awaits_own = true,
-                                                                       .answered = member_answered,
-                                                                       .done = all_answered});
-    check_start(&checks->own, call->exchange, own_done);
+    ask_members(call->exchange, &(struct ask_members){.target = target,
+                                                      .answer_max = CHECK_SIZE_MAX,
+                                                      .idle_ms = CHECK_MS,
+                                                      .ask_self = own_start,
+                                                      .answered = member_answered,
+                                                      .done = all_answered});
 }
 
 const struct api_operation remote_check = {.body = API_BODY_JSON,

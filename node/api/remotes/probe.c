@@ -247,6 +247,15 @@ static void own_done(struct probing *probing)
     ask_members_own(gathering->asking, json_incref(probing->results));
 }
 
+static bool own_start(struct exchange *exchange, struct asking *asking)
+{
+    struct gathering *gathering = exchange_data(exchange);
+
+    gathering->asking = asking;
+    probing_start(exchange, own_done);
+    return true;
+}
+
 void probes_gather(struct exchange *exchange, void (*next)(struct exchange *exchange))
 {
     struct gathering *gathering = memory_zero(sizeof *gathering);
@@ -254,12 +263,10 @@ void probes_gather(struct exchange *exchange, void (*next)(struct exchange *exch
     *gathering =
         (struct gathering){.health = exchange_data(exchange), .nodes = json_object(), .next = next};
     exchange_set_data(exchange, gathering, NULL);
-    gathering->asking =
-        ask_members(exchange, &(struct ask_members){.target = "/internal/v1/remote/probes",
-                                                    .answer_max = PROBES_SIZE_MAX,
-                                                    .idle_ms = PROBE_S * 1000 + ASK_MEMBERS_MS,
-                                                    .awaits_own = true,
-                                                    .answered = member_answered,
-                                                    .done = all_answered});
-    probing_start(exchange, own_done);
+    ask_members(exchange, &(struct ask_members){.target = "/internal/v1/remote/probes",
+                                                .answer_max = PROBES_SIZE_MAX,
+                                                .idle_ms = PROBE_S * 1000 + ASK_MEMBERS_MS,
+                                                .ask_self = own_start,
+                                                .answered = member_answered,
+                                                .done = all_answered});
 }

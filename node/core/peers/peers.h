@@ -112,8 +112,8 @@ struct peer_request {
      * init; PEER_IDLE_MS by default. */
     uint64_t idle_ms;
     uint64_t patience_ms; /* It waits this long even for a member that seems dead or sick. */
-    /* The member answers at once, so the request waits for one of PEER_QUICK_MAX others of its
-     * account. That is cheaper than the handshakes of hundreds of new connections. */
+    /* A mere question. It waits for one of PEER_QUICK_MAX others with its account and idle_ms, and
+     * while another opens a connection. Many handshakes at once would stall both members. */
     bool is_quick;
     /* Private. */
     struct list link, kick;

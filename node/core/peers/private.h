@@ -22,6 +22,12 @@ struct peer_expected {
     struct peer_expected *next;
     struct tls_context *tls; /* Borrowed from the peers. */
     struct tls_expected expected;
+    /* The requests with is_quick that run, and how many had a connection at once at warm_ms. */
+    size_t n_quick, n_warm;
+    uint64_t warm_ms;
+    /* The one among them that may be opening a connection, since opening_ms. NULL: none. */
+    const struct peer_request *opener;
+    uint64_t opening_ms;
 };
 
 struct peer_down {

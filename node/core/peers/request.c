@@ -39,6 +39,8 @@ constexpr int PEER_TICK_MS = 500;
 constexpr long PEER_BUFFER = 128 * 1024;
 constexpr long PEER_IDLE_CONN_SEC = 20;
 constexpr long PEER_LIFE_CONN_SEC = 300;
+/* A connection that takes longer to open waits for the network, so the next one may begin. */
+constexpr unsigned PEER_OPENING_MS = 100;
 
 /* --- libcurl's callbacks --------------------------------------------------------------------- */
 
@@ -90,6 +92,24 @@ static CURLcode context_cb(CURL *easy, void *context, void *data)
     tls_context_share(item->tls, context);
     tls_expect_node(context, &item->expected);
     return CURLE_OK;
+}
+
+static struct peer_expected *expected_of(struct peers *peers, uint64_t member);
+static void wake_next(struct peers *peers);
+
+/* The request has its connection, whether that is new or not. */
+static int connected_cb(void *data, char *, char *, int, int)
+{
+    struct peer_request *request = data;
+    struct peer_expected *member = expected_of(request->peers, request->member);
+
+    if (member->opener == request) {
+        member->opener = NULL;
+        member->n_warm = member->n_quick;
+        member->warm_ms = clock_monotonic_ms();
+        wake_next(request->peers);
+    }
+    return CURL_PREREQFUNC_OK;
 }
 
 /* --- set-up ---------------------------------------------------------------------------------- */
@@ -215,6 +235,10 @@ static void common_setup(struct peer_request *request)
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, header_cb);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, request);
+    if (request->is_quick) {
+        curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, connected_cb);
+        curl_easy_setopt(easy, CURLOPT_PREREQDATA, request);
+    }
     request->headers = curl_slist_append(request->headers, "Expect:");
     request->headers = curl_slist_append(request->headers, "Accept:");
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
@@ -300,17 +324,37 @@ static enum error error_of(struct peer_request *request, CURLcode code)
                 peer_name_of(request).text, cause_of(request, code).text);
 }
 
-/* A member that hangs must not hold up the questions to the others. */
+/* A member that hangs must not hold up the questions to the others, nor a slow kind of question
+ * the quick ones. */
 static uint64_t asker_of(const struct peer_request *request)
 {
-    return hash_bytes(request->request.account, bytes_of(&request->member, sizeof request->member));
+    const uint64_t kind[] = {request->member, request->idle_ms};
+
+    return hash_bytes(request->request.account, bytes_of(kind, sizeof kind));
+}
+
+/* Would one more question probably need a new connection? */
+static bool needs_connection(const struct peer_expected *member)
+{
+    return member->n_quick - (member->opener != NULL) >= member->n_warm ||
+           clock_monotonic_ms() - member->warm_ms > PEER_IDLE_CONN_SEC * 1000 / 2;
+}
+
+static bool waits_for_opener(const struct peer_request *request)
+{
+    const struct peer_expected *member = expected_of(request->peers, request->member);
+
+    return member->opener != NULL && needs_connection(member) &&
+           clock_monotonic_ms() - member->opening_ms < PEER_OPENING_MS &&
+           !peers_is_down(request->peers, request->member);
 }
 
 static bool has_room(const struct peer_request *request)
 {
     const struct peers *peers = request->peers;
 
-    if (request->is_quick && shares_held(&peers->quick, asker_of(request)) >= PEER_QUICK_MAX) {
+    if (request->is_quick && (shares_held(&peers->quick, asker_of(request)) >= PEER_QUICK_MAX ||
+                              waits_for_opener(request))) {
         return false;
     }
     return peers->connections_max == 0 ||
@@ -318,11 +362,16 @@ static bool has_room(const struct peer_request *request)
                       shares_held(&peers->shares, request->request.account), 1);
 }
 
-/* A slot is free: start the next waiting request whose account may have it. */
 static void turn_over(struct peer_request *request)
 {
     struct peers *peers = request->peers;
 
+    if (request->is_running && request->is_quick) {
+        struct peer_expected *member = expected_of(peers, request->member);
+
+        member->n_quick--;
+        member->opener = member->opener == request ? NULL : member->opener;
+    }
     if (request->is_running) {
         peers->n_running--;
         shares_give_back(&peers->shares, request->request.account, 1);
@@ -330,6 +379,12 @@ static void turn_over(struct peer_request *request)
     }
     peers->n_waiting -= request->is_waiting;
     request->is_running = request->is_waiting = false;
+    wake_next(peers);
+}
+
+/* A slot is free: start the next waiting request whose account may have it. */
+static void wake_next(struct peers *peers)
+{
     if (peers->n_waiting == 0) {
         return;
     }
@@ -431,6 +486,8 @@ static void tick_cb(uv_timer_t *timer)
             request->progress_ms = now;
         } else if (has_waited_enough(request, now) && !request->failed_idle) {
             peer_request_give_up(request);
+        } else if (request->is_waiting && request->is_quick && has_room(request)) {
+            peer_kick(request); /* Its opener is slow. */
         } else if (silent == NULL && request != peers->probe &&
                    peer_request_is_silent(request, now)) {
             silent = request;
@@ -467,6 +524,16 @@ static bool take_turn(struct peer_request *request)
     peers->n_waiting += must_wait;
     peers->n_waiting -= request->is_waiting;
     request->is_waiting = must_wait;
+    if (!must_wait && request->is_quick) {
+        struct peer_expected *member = expected_of(peers, request->member);
+
+        /* Once an opener is slow, all that waited for it may go. */
+        if (member->opener == NULL && needs_connection(member)) {
+            member->opener = request;
+            member->opening_ms = clock_monotonic_ms();
+        }
+        member->n_quick++;
+    }
     if (!must_wait && request != peers->probe) {
         request->is_running = true;
         peers->n_running++;

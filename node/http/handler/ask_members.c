@@ -4,6 +4,9 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/list.h"
+#include "base/log.h"
+#include "base/mailbox.h"
 #include "base/memory.h"
 #include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
@@ -28,10 +31,53 @@ struct call {
 struct asking {
     struct exchange *exchange;
     struct ask_members ask;
-    size_t n_calls, n_pending; /* n_pending: one more until the own answer is there. */
+    char *target;
+    struct log_origin origin;
+    struct list link; /* In slow_askings, if it has an idle_ms. */
+    struct task start;
+    bool has_turn;
+    size_t n_calls, n_pending; /* n_pending: one more until all were asked. */
     struct call *own;
     struct call calls[PEERS_MAX];
 };
+
+/* Those of this thread's worker, oldest first. Quick questions take turns in node/core/peers. */
+static thread_local struct list slow_askings;
+
+static void start_run(struct task *task);
+
+/* Gives the turn of an asking that has ended to the next one of its account. */
+static void pass_turn(struct asking *ended)
+{
+    list_remove(&ended->link);
+    LIST_FOR_EACH (item, &slow_askings) {
+        struct asking *next = container_of(item, struct asking, link);
+
+        if (!next->has_turn && next->origin.account == ended->origin.account) {
+            next->has_turn = true;
+            next->start.run = start_run;
+            mailbox_post(&exchange_worker(next->exchange)->mailbox, &next->start);
+            return;
+        }
+    }
+}
+
+/* Returns false if the asking has to wait for pass_turn(). */
+static bool take_turn(struct asking *asking)
+{
+    size_t n_before = 0;
+
+    if (slow_askings.next == NULL) {
+        list_init(&slow_askings);
+    }
+    LIST_FOR_EACH (item, &slow_askings) {
+        n_before += container_of(item, struct asking, link)->origin.account ==
+                    asking->origin.account;
+    }
+    list_append(&slow_askings, &asking->link);
+    asking->has_turn = n_before < PEER_QUICK_MAX;
+    return asking->has_turn;
+}
 
 static int compare_names(const void *a, const void *b)
 {
@@ -58,6 +104,10 @@ static void asking_release(struct asking *asking)
         json_decref(asking->calls[i].answer.json);
         buffer_release(&asking->calls[i].text);
     }
+    if (asking->has_turn) {
+        pass_turn(asking);
+    }
+    free(asking->target);
     free(asking);
     exchange_release(exchange);
 }
@@ -100,11 +150,11 @@ static void question_start(struct asking *asking, struct peers *peers, uint64_t 
     static const struct peer_events events = {.piece = answer_piece, .done = answer_done};
     struct call *call = call_add(asking, peers, member);
 
-    peer_request_init(&call->request, member, "GET", asking->ask.target, &events);
+    peer_request_init(&call->request, member, "GET", asking->target, &events);
     if (asking->ask.header != NULL) {
         peer_request_header(&call->request, asking->ask.header, asking->ask.header_value);
     }
-    call->request.is_quick = asking->ask.idle_ms == 0;
+    call->request.is_quick = true;
     call->request.idle_ms = asking->ask.idle_ms > 0 ? asking->ask.idle_ms : ASK_MEMBERS_MS;
     asking->n_pending++;
     peer_request_start(peers, &call->request);
@@ -118,17 +168,13 @@ static bool is_connected(struct exchange *exchange, uint64_t member)
     return consensus_is_connected(&status, member);
 }
 
-struct asking *ask_members(struct exchange *exchange, const struct ask_members *ask)
+static void ask_others(struct asking *asking, struct peers *peers)
 {
-    struct peers *peers = exchange_worker(exchange)->peers;
-    struct asking *asking = memory_zero(sizeof *asking);
+    struct exchange *exchange = asking->exchange;
+    const struct ask_members *ask = &asking->ask;
     uint64_t members[PEERS_MAX];
     size_t n = peers_members(peers, members);
 
-    exchange_hold(exchange);
-    asking->exchange = exchange;
-    asking->ask = *ask;
-    asking->n_pending = 1;
     for (size_t i = 0; i < n; i++) {
         bool is_silent = !is_connected(exchange, members[i]);
 
@@ -141,12 +187,51 @@ struct asking *ask_members(struct exchange *exchange, const struct ask_members *
             question_start(asking, peers, members[i]);
         }
     }
-    if (ask->awaits_own) {
+}
+
+static void start(struct asking *asking)
+{
+    struct peers *peers = exchange_worker(asking->exchange)->peers;
+    bool asks_others = true;
+
+    if (asking->ask.ask_self != NULL) {
         asking->own = call_add(asking, peers, peers_self(peers));
-        return asking;
+        asking->n_pending++;
+        asks_others = asking->ask.ask_self(asking->exchange, asking);
+    }
+    if (asks_others) {
+        ask_others(asking, peers);
     }
     asking_release(asking);
-    return NULL;
+}
+
+static void start_run(struct task *task)
+{
+    struct asking *asking = container_of(task, struct asking, start);
+
+    log_origin_set(&asking->origin);
+    if (exchange_is_gone(asking->exchange)) { /* Also when the node stops. */
+        asking_release(asking);
+    } else {
+        start(asking);
+    }
+    log_origin_set(&log_origin_none);
+}
+
+void ask_members(struct exchange *exchange, const struct ask_members *ask)
+{
+    struct asking *asking = memory_zero(sizeof *asking);
+
+    PRE(ask->header == NULL || ask->idle_ms == 0);
+    exchange_hold(exchange);
+    asking->exchange = exchange;
+    asking->ask = *ask;
+    asking->target = bytes_to_string(bytes_of_string(ask->target));
+    asking->origin = log_origin();
+    asking->n_pending = 1;
+    if (ask->idle_ms == 0 || take_turn(asking)) {
+        start(asking);
+    }
 }
 
 void ask_members_own(struct asking *asking, json_t *answer_taken)

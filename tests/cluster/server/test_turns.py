@@ -8,13 +8,14 @@ import pytest
 import caisson
 from accounts import new_user
 from connections import Client
+from upstream import Upstream
 
 CONNECTIONS = 200
 
 
 @pytest.fixture(name="node", scope="module")
 def _node(binary):
-    with contextlib.closing(caisson.Cluster(nodes=1, extra="workers: 1\n")) as cluster:
+    with contextlib.closing(caisson.Cluster(nodes=1, extra="workers: 1\nremote_networks: [127.0.0.0/8]\n")) as cluster:
         yield cluster
 
 
@@ -69,3 +70,20 @@ def test_a_change_passes_those_that_another_account_has_sent_on_many_connections
         index = int(other.answer().headers["X-Raft-Index"])
         earlier = sum(int(writer.answer().headers["X-Raft-Index"]) <= index for writer in writers)
     assert earlier < CONNECTIONS / 2
+
+
+def test_an_account_has_few_checks_of_a_remote_under_way_and_the_others_wait(node: caisson.Cluster) -> None:
+    body, at_once = b'{"repository": "library/app", "tag": "1.0"}', 8
+    with Upstream() as hub, clients(node, 3 * at_once) as askers:
+        hub.push("library/app", "1.0")
+        caisson.expect(node.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url}), 201)
+        hub.mood.fail = {"head": "wait"}
+        for client in askers:
+            client.head("POST", "/api/v1/remotes/hub/check", Content_Length=len(body))
+            client.send(body)
+        caisson.wait_until(lambda: hub.count("head") >= at_once, 10, "the first checks have begun")
+        caisson.let_pass(0.3)
+        assert hub.count("head") == at_once
+        askers.pop(-at_once).sock.close()  # A client that leaves must not keep the others waiting.
+        hub.mood.fail = None
+        assert all(client.answer().json()["ok"] for client in askers)
