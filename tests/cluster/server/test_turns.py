@@ -76,7 +76,7 @@ def test_an_account_has_few_checks_of_a_remote_under_way_and_the_others_wait(nod
     body, at_once = b'{"repository": "library/app", "tag": "1.0"}', 8
     with Upstream() as hub, clients(node, 3 * at_once) as askers:
         hub.push("library/app", "1.0")
-        caisson.expect(node.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url}), 201)
+        caisson.expect(node.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url}), 200)
         hub.mood.fail = {"head": "wait"}
         for client in askers:
             client.head("POST", "/api/v1/remotes/hub/check", Content_Length=len(body))
