@@ -40,7 +40,7 @@ struct slow_entry {
 struct slow_disk {
     /* Private. */
     struct slow_entry entry;
-    uint64_t last_index;      /* Of the log, at the last tick. */
+    uint64_t last_index;      /* The end of the log at the last tick. */
     uint64_t index, since_ms; /* Stored by the others, but not here; 0: none. */
     uint64_t led_ms;          /* When this member became leader; 0: it is not. */
     uint64_t first_ms;        /* The time of the first wait that is counted in times. */

@@ -41,7 +41,7 @@ struct asking {
     struct call calls[PEERS_MAX];
 };
 
-/* Those of this thread's worker, oldest first. Quick questions take turns in node/core/peers. */
+/* The askings of this thread's worker that have an idle_ms, oldest first. */
 static thread_local struct list slow_askings;
 
 static void start_run(struct task *task);
