@@ -81,6 +81,7 @@ static void timer_closed_cb(uv_handle_t *handle)
     promotion_body_release(&call->body);
     json_decref(call->decision);
     json_decref(call->answer.document);
+    buffer_release(&call->answer_text);
     evidence_wanted_release(&call->wanted);
     linked_call_release(call->linked);
     free(call);
@@ -233,7 +234,11 @@ static void send_answer(struct promotion_call *call, const struct promotion_answ
                          text != NULL ? text : "");
     } else {
         FAILPOINT("promotion.before_answer");
-        exchange_answer_json(call->exchange, answer->status, answer->document);
+        if (answer->document != NULL) {
+            exchange_answer_json(call->exchange, answer->status, answer->document);
+        } else {
+            exchange_answer_json_text(call->exchange, answer->status, &call->answer_text);
+        }
         FAILPOINT("promotion.after_answer");
     }
     promotion_call_end(call);
@@ -360,6 +365,12 @@ void promotion_call_write_answer(struct promotion_call *call, struct catalog_txn
         }
         status = 200;
         code = NULL;
+    }
+    /* Writing and freeing a release's document would take the loop milliseconds. */
+    if (code == NULL && call->linked == NULL) {
+        buffer_release(&call->answer_text);
+        response_write_json(call->exchange, document, &call->answer_text);
+        document = NULL;
     }
     call->answer = (struct promotion_answer){document, status, code, promotion->commit_index};
 }

@@ -1,6 +1,7 @@
 #ifndef NODE_API_PROMOTION_CALL_H
 #define NODE_API_PROMOTION_CALL_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/name.h"
 #include "node/api/promotion/body.h"
@@ -108,7 +109,8 @@ struct promotion_call {
     uint64_t sleep_until_ms; /* Monotonic. */
     struct evidence_wanted wanted;
     struct promotion_answer answer;
-    struct pull_check *check; /* While CHECKING; the timer limits the wait. */
+    struct buffer answer_text; /* Instead of the answer's document, if that is final. */
+    struct pull_check *check;  /* While CHECKING; the timer limits the wait. */
     uv_timer_t timer;
     uint64_t began_ms; /* Monotonic. */
     unsigned commits;  /* Proposed since the last sleep. */
