@@ -40,6 +40,8 @@ constexpr long PEER_BUFFER = 128 * 1024;
 constexpr long PEER_IDLE_CONN_SEC = 20;
 constexpr long PEER_LIFE_CONN_SEC = 300;
 constexpr size_t CONNECTING_MAX = 32; /* For each member. */
+/* For one account's questions to a member, which soon find a free connection anyway. */
+constexpr size_t CONNECTING_QUICK_MAX = 2;
 
 /* --- libcurl's callbacks --------------------------------------------------------------------- */
 
@@ -309,10 +311,13 @@ static enum error error_of(struct peer_request *request, CURLcode code)
                 peer_name_of(request).text, cause_of(request, code).text);
 }
 
-/* A member that hangs must not hold up the questions to the others. */
+/* A member that hangs must not hold up the questions to the others, nor a slow kind of question
+ * the quick ones. Other requests may change their idle_ms while they run. */
 static uint64_t asker_of(const struct peer_request *request)
 {
-    return hash_bytes(request->request.account, bytes_of(&request->member, sizeof request->member));
+    const uint64_t kind[] = {request->member, request->is_quick ? request->idle_ms : 0};
+
+    return hash_bytes(request->request.account, bytes_of(kind, sizeof kind));
 }
 
 /* Hundreds of TLS handshakes at once would all exceed PEER_CONNECT_MS, and a busy member would be
@@ -322,10 +327,11 @@ static uint64_t asker_of(const struct peer_request *request)
 static bool may_connect(const struct peer_request *request)
 {
     struct peers *peers = request->peers;
+    size_t n_own = shares_held(&peers->connecting, asker_of(request));
 
-    return shares_held(&peers->connecting, request->member) < CONNECTING_MAX ||
-           shares_held(&peers->connecting, asker_of(request)) == 0 ||
-           peers_is_down(peers, request->member);
+    return n_own == 0 || peers_is_down(peers, request->member) ||
+           (request->is_quick ? n_own < CONNECTING_QUICK_MAX
+                              : shares_held(&peers->connecting, request->member) < CONNECTING_MAX);
 }
 
 static bool has_room(const struct peer_request *request)
