@@ -188,6 +188,12 @@ def push_trial(site, names, repository="{repository}"):
     return {"digest": digest_of(company_fill.manifest(name, 0)), "size": len(company_fill.manifest(name, 0))}
 
 
+def begin_upload(site, names):
+    answer = site.call(f"/v2/{names['repository']}/blobs/uploads/", "POST", b"")
+    caisson.expect(answer, 202)
+    return {"id": answer.headers["Location"].rpartition("/")[2].partition("?")[0]}
+
+
 def settings():
     wide, rights = {"repositories": "other/**"}, {"bindings": [grant("pull", "dev/**")]}
     hub = {"repository": "library/app", "tag": "1.0"}
@@ -257,11 +263,6 @@ def content():
     image = {"repository": "{repository}", "digest": "{digest}"}
     tag = {"repository": "{repository}", "tag": "1.0.0"}
     layer = {"digest": "{layer}"}
-
-    def begin_upload(site, names):
-        answer = site.call(f"/v2/{names['repository']}/blobs/uploads/", "POST", b"")
-        caisson.expect(answer, 202)
-        return {"id": answer.headers["Location"].rpartition("/")[2].partition("?")[0]}
 
     return [
         Story(push_trial, Step("putLease", {"holder": "me", **image}), Step("deleteLease", holder="me"),

@@ -42,16 +42,16 @@ def copy(source, target):
         subprocess.run(["cp", how, blobs, target / blobs.parent.name], check=True)
 
 
-def keep_filled(place, size, say):
-    """Puts three stopped nodes of this size into the directory, unless it has them."""
+def keep_filled(place, size, say, fill=company_fill.fill, nodes=3):
+    """Puts stopped nodes of this size into the directory, unless it has them."""
     mark = place / "size.json"
     if mark.exists():
         assert json.loads(mark.read_text()) == size._asdict(), f"{place} has data of another size; name another one"
         return
     place.mkdir(parents=True, exist_ok=True)
     assert not any(place.iterdir()), f"{place} is not empty, and has no complete data of this benchmark"
-    with contextlib.closing(caisson.Cluster()) as cluster:
-        company_fill.fill(cluster, size, say)
+    with contextlib.closing(caisson.Cluster(nodes)) as cluster:
+        fill(cluster, size, say)
         cluster.wait_same_state(60)
         cluster.wait_copies()
         cluster.script("stop")

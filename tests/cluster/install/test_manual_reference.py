@@ -100,3 +100,13 @@ def test_the_benchmarks_have_a_table_for_each_question():
         before = re.split(r"(?:^\|.*\n)+", (caisson.ROOT / "docs" / page).read_text(), flags=re.M)[:-1]
         marks += [[name for name in ("--write", *names) if f"`scripts/bench {name}`" in text] for text in before]
     assert names and sorted(filter(None, marks)) == sorted([name] for name in ("--write", "--write", *names))
+
+
+def test_each_command_is_timed_or_excused(monkeypatch):
+    """By `scripts/bench growth`, which would otherwise refuse to start at the next release."""
+    monkeypatch.syspath_prepend(caisson.ROOT / "tests/bench")
+    import growth_commands
+    assert growth_commands.unaccounted() == []
+    monkeypatch.delitem(growth_commands.EXCUSED, "gc forget")
+    monkeypatch.setitem(growth_commands.EXCUSED, "tag show", "it is timed")
+    assert growth_commands.unaccounted() == ["gc forget", "tag show"]

@@ -1,9 +1,9 @@
 """The web page with much content. The requests and the content of a view do not depend on how much there is;
-`scripts/bench page` measures the same views in a far larger registry."""
+`scripts/bench growth` measures the same views in a far larger registry."""
 import pytest
 
 from browser import DESK, PHONE
-from large_page import fill, make_large, measure
+from large_page import fill, leave, load, make_large
 from releases import id_of, login, page_as
 
 pytestmark = pytest.mark.long
@@ -13,7 +13,8 @@ def test_no_view_loads_much(shop, open_browser):
     views = make_large(shop, 400, 1000)
     page = page_as(shop, open_browser, "admin")
     for _, address, css in views:
-        _, requests, size = measure(page, address, css, turns=1)
+        leave(page)
+        _, requests, size = load(page, address, css)
         most = 60 if address.startswith("#/board?") else 20  # That search asks up to 50 pipelines.
         assert 0 < size < 200_000 and requests <= most, (address, requests, size)
 

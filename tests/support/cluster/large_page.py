@@ -7,8 +7,6 @@ import json
 import caisson
 from releases import login
 
-PIPELINES = 50
-PROMOTIONS = 200
 WORKERS = 12
 EMPTY = b"{}"
 # From the navigation to the first rows, in ms.
@@ -31,7 +29,8 @@ class Line:
     """A connection that stays open, for many small requests."""
 
     def __init__(self, cluster, number):
-        self.connection = http.client.HTTPConnection("127.0.0.1", cluster.base_port + 1 + number % 3, timeout=120)
+        port = cluster.base_port + 1 + number % cluster.nodes
+        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
         name, password = login("ci")
         self.headers = {"Authorization": "Basic " + base64.b64encode(f"{name}:{password}".encode()).decode()}
 
@@ -61,13 +60,13 @@ def fill(cluster, repositories, tags):
         list(pool.map(work, range(WORKERS)))
 
 
-def make_large(shop, repositories, tags):
+def make_large(shop, repositories, tags, pipelines=50, promotions=200):
     """Fills the registry. Returns every view: (what it is, its address, CSS of its first rows)."""
     names = [f"dev/shop/many-{number:05}" for number in range(repositories)]
     fill(shop.cluster, names, [f"t{number}" for number in range(tags)])
-    for name in names[:PROMOTIONS]:
+    for name in names[:promotions]:
         shop.ask(name.removeprefix("dev/shop/"), "1.0", "test")
-    teams = [f"team-{number:02}" for number in range(1, PIPELINES)]
+    teams = [f"team-{number:02}" for number in range(1, pipelines)]
     for team in teams:
         shop.do("PUT", f"/pipelines/{team}", {"pipeline": team, "stages": [
             {"name": stage, "repos": f"{stage}/{team}/*"} for stage in ("dev", "test", "prod")]})
@@ -115,10 +114,11 @@ def make_large(shop, repositories, tags):
         ("the audit trail", "#/audit", row)]
 
 
-def measure(page, address, css, turns=3):
-    """(The best time to the first rows in ms, the requests and the bytes until then)"""
-    times = []
-    for _ in range(turns):
-        page.go("#/person/dave", "h1", "dave")
-        times.append(page.driver.execute_async_script(UNTIL_ROWS, address, css))
-    return min(times), *page.script(LOADED)
+def leave(page):
+    """Goes to a view that costs little, so that the next one is loaded anew."""
+    page.go("#/person/dave", "h1", "dave")
+
+
+def load(page, address, css):
+    """(The time to the first rows in ms, the requests and the bytes until then)"""
+    return page.driver.execute_async_script(UNTIL_ROWS, address, css), *page.script(LOADED)
