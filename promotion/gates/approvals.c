@@ -590,9 +590,8 @@ enum error gates_check_approver(struct catalog_txn *txn, const struct stage *sta
                                 const struct promotion *promotion, struct bytes actor,
                                 bool is_approval, struct reason *why)
 {
-    struct role role = role_of(txn, promotion, actor);
-    bool is_listed = false;
-    size_t n_gates;
+    struct role role;
+    bool is_listed = false, would_be_listed = false;
 
     if (catalog_is_robot(txn, actor)) {
         return fail(why, ERROR_NOT_ELIGIBLE, "%.*s is a robot: approvals come from people",
@@ -605,14 +604,15 @@ enum error gates_check_approver(struct catalog_txn *txn, const struct stage *sta
                     BYTES_ARG(actor), stage->name, BYTES_ARG(promotion->items[0].target),
                     promotion_size(promotion) > 1 ? ", ..." : "");
     }
-    n_gates = count_stage_lists(txn, stage, actor, role, &is_listed);
     if (!is_approval) {
         return OK;
     }
-    if (n_gates == 0) {
+    if (count_stage_lists(txn, stage, actor, (struct role){}, &would_be_listed) == 0) {
         return fail(why, ERROR_NOT_ELIGIBLE, "stage %s has no approvals gate: nothing to approve",
                     stage->name);
     }
+    role = role_of(txn, promotion, actor); /* Last, since it searches other repositories. */
+    (void)count_stage_lists(txn, stage, actor, role, &is_listed);
     if (!is_listed) {
         return fail(
             why, ERROR_NOT_ELIGIBLE,
@@ -679,13 +679,17 @@ void approvals_explain_key(struct catalog_txn *txn, const struct stage *stage,
                            const struct promotion *promotion, struct bytes actor,
                            struct reason *why)
 {
-    struct role role = role_of(txn, promotion, actor);
     bool is_listed = false, would_be_listed = false;
+    struct role role;
 
-    (void)count_stage_lists(txn, stage, actor, role, &is_listed);
     (void)count_stage_lists(txn, stage, actor, (struct role){}, &would_be_listed);
-    if (role.robot.size == 0 || is_listed || !would_be_listed || catalog_is_robot(txn, actor) ||
+    if (!would_be_listed || catalog_is_robot(txn, actor) ||
         !gates_may_approve(txn, promotion, actor, UINT64_MAX)) {
+        return;
+    }
+    role = role_of(txn, promotion, actor);
+    (void)count_stage_lists(txn, stage, actor, role, &is_listed);
+    if (role.robot.size == 0 || is_listed) {
         return;
     }
     reason_set(
