@@ -40,6 +40,7 @@ constexpr unsigned EXAMINED_MAX =
     200;                           /* Images and their repositories, for one digest or commit. */
 constexpr unsigned PARTS_MAX = 50; /* Platforms of one image, to find its commit. */
 constexpr unsigned TAGS_READ_MAX = 500000; /* To find the text inside a tag. */
+constexpr unsigned DIGITS_SURE = 12;       /* As commands show a digest. */
 
 struct found {
     json_t *list;
@@ -319,6 +320,15 @@ static bool is_meant_as_id(const struct search *search, const json_t *findings)
                0;
 }
 
+/* Such a text is no ID, so the results of all scans need not be read. A few digits alone may be the
+ * number of an advisory. */
+static bool is_surely_digest(struct bytes text)
+{
+    struct bytes digits;
+
+    return digits_read(text, &digits) && (digits.size < text.size || digits.size >= DIGITS_SURE);
+}
+
 /* No match for "CVE-2026-*" must not pass for "not affected". But "web-*" is a pattern of names if
  * it matches any. */
 static bool is_pattern_of_ids(const struct search *search)
@@ -435,7 +445,7 @@ enum error search_get(struct api_call *call)
     findings->query.n = search.page.n;
     error = scan_query_read(search.page.q, BYTES_NONE, &findings->query.scan, call->why);
     /* Other texts that are no ID, such as "go-based tools", are only names. */
-    if (error == OK && !findings_step(call)) {
+    if (error == OK && !is_surely_digest(bytes_trim(search.page.q)) && !findings_step(call)) {
         return OK;
     }
     search.repositories.list = json_array();

@@ -42,3 +42,8 @@ def test_a_pattern_of_vulnerabilities_is_refused_even_if_a_tag_matches(cluster):
     cluster.push_image(1, "search/fixes", "fix-CVE-2026-7", "fix")
     for text in ("CVE-2026-*", "ALAS2-2026-*", "%20%20%20"):
         assert cluster.call(1, f"/api/v1/search?q={text}").status == 400, text
+
+
+def test_a_digest_is_not_looked_up_in_scan_results(cluster):
+    for text, is_looked_up in (("sha256:0123abcd", False), ("0123456789ab", False), ("1096727", True)):
+        assert ("coverage" in get_json(cluster, 1, f"search?q={text}")) == is_looked_up, text
