@@ -4281,6 +4281,8 @@ paths:
       x-caisson-right: login
       parameters:
         - {name: yaml, in: query, schema: {type: string}, description: The name of a pipeline whose entry should include yaml}
+        - {name: name, in: query, schema: {type: string}, description: Only the pipeline with this name}
+        - {name: repository, in: query, schema: {type: string}, description: Only the pipeline that has a stage for this repository}
       responses:
         '200':
           description: Documents with their revisions

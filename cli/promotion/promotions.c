@@ -12,6 +12,7 @@
 #include "cli/promotion/plan_items.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/rollback.h"
+#include "cli/promotion/stage_argument.h"
 #include "cli/promotion/stage_diff.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -264,9 +265,8 @@ static int check_pipeline(const struct cli_client *client, const char *pipeline)
 /* Check that a stage has this name, for the same reason. */
 static int check_stage(const struct cli_client *client)
 {
-    const struct cli_call call = {.method = "GET", .path = "/api/v1/pipelines"};
     json_t *answer = NULL, *pipeline, *stage;
-    int code = cli_fetch(client, &call, &answer);
+    int code = cli_pipelines_get(client, given.pipeline, &answer);
     bool is_found = false;
     size_t i, k;
 

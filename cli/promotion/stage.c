@@ -83,9 +83,8 @@ static int run_list(const struct cli_args *args)
         {"GATES", "gates", cli_cell_list, .blank = "-"},
         {},
     };
-    const struct cli_call call = {.method = "GET", .path = "/api/v1/pipelines"};
     json_t *list = json_array(), *result = json_pack("{s:o}", "stages", list), *answer, *pipeline;
-    int code = cli_fetch(args->client, &call, &answer);
+    int code = cli_pipelines_get(args->client, given.pipeline, &answer);
     size_t i;
 
     json_array_foreach(json_object_get(answer, "pipelines"), i, pipeline)

@@ -18,9 +18,18 @@
 
 constexpr int CHOICES_TEXT_MAX = 1024;
 
-static int get_pipelines(const struct cli_client *client, json_t **out)
+static int get_pipelines(const struct cli_client *client, const char *query, json_t **out)
 {
-    return cli_fetch(client, &(struct cli_call){.method = "GET", .path = "/api/v1/pipelines"}, out);
+    const struct cli_call call = {.method = "GET", .path = CLI_PATH("/api/v1/pipelines%s", query)};
+
+    return cli_fetch(client, &call, out);
+}
+
+int cli_pipelines_get(const struct cli_client *client, const char *named, json_t **out)
+{
+    bool is_name = named != NULL && cli_is_pipeline_name(named);
+
+    return get_pipelines(client, is_name ? CLI_PATH("?name=%s", named) : "", out);
 }
 
 static const json_t *stages_of(const json_t *pipeline)
@@ -91,7 +100,7 @@ static int get_choices(const struct cli_client *client, const char *stage, const
                        json_t **out)
 {
     json_t *answer, *one;
-    int code = get_pipelines(client, &answer);
+    int code = get_pipelines(client, "", &answer);
     size_t i;
 
     *out = json_array();
@@ -293,15 +302,22 @@ static int take_next(const struct place *place, char to[CLI_NAME_MAX])
 static int locate(const struct cli_client *client, const char *named, const char *repository,
                   char pipeline[CLI_NAME_MAX], char *stage, char *to)
 {
+    bool is_valid = repository_name_is_valid(bytes_of_string(repository));
     struct place place;
     json_t *answer;
-    int code = get_pipelines(client, &answer);
+    int code =
+        get_pipelines(client, is_valid ? CLI_PATH("?repository=%s", repository) : "", &answer);
 
+    /* Any pipeline may have the repository for which a short, virtual or old name stands. */
+    if (code == CLI_OK && is_valid && place_of(answer, named, repository).stage == NULL) {
+        json_decref(answer);
+        code = cli_pipelines_get(client, named, &answer);
+    }
     if (code != CLI_OK) {
         return code;
     }
     place = place_of(answer, named, repository);
-    if (place.stage == NULL && repository_name_is_valid(bytes_of_string(repository))) {
+    if (place.stage == NULL && is_valid) {
         place = place_behind(client, answer, named, repository);
     }
     if (place.stage == NULL) {

@@ -16,6 +16,9 @@ struct cli_client;
 
 constexpr int CLI_NAME_MAX = PIPELINE_NAME_MAX + 1;
 
+/* GET /pipelines, narrowed to the named one (NULL: all). An older server answers with all of them.
+ * Returns an exit code; after CLI_OK, the caller owns *out. */
+int cli_pipelines_get(const struct cli_client *client, const char *named, json_t **out);
 /* The pipeline that was named, or else all that have both stages, each of which may be NULL. Those
  * in which the caller is only a guest (node/api/standing.h) are left out with a note, if
  * there are others. *names is a list of at least one valid name, which the caller owns. It is NULL

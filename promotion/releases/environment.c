@@ -151,12 +151,20 @@ static bool is_in_stage(struct catalog_txn *txn, const struct stage *stage, stru
 struct bytes environment_next_repository(struct catalog_txn *txn,
                                          const struct environment_part *part, struct bytes last)
 {
+    const struct repository_pattern *repos = &part->stage->repos;
+    /* Each name of the stage begins with this, and is longer. */
+    const struct bytes start = repos->wildcard != WILDCARD_NONE
+                                   ? repos->prefix
+                                   : bytes_slice(repos->text, 0, repos->text.size - 1);
+
     if (part->only.size > 0) {
         return last.size == 0 && is_in_stage(txn, part->stage, part->only) ? part->only
                                                                            : BYTES_NONE;
     }
+    last = bytes_compare(last, start) > 0 ? last : start;
     do {
         last = catalog_next_with_history(txn, last);
+        last = bytes_starts_with(last, start) ? last : BYTES_NONE;
     } while (last.size > 0 && !is_in_stage(txn, part->stage, last));
     return last;
 }

@@ -29,6 +29,8 @@
 #include "promotion/views/gate_urls.h"
 #include "promotion/views/view.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/rules.h"
+#include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -36,8 +38,22 @@
 
 /* --- GET /pipelines, /pipelines/{pipeline} --------------------------------------------------- */
 
+/* The pipeline that has a stage for ?repository=. Empty: none. */
+static struct bytes pipeline_of_query(struct api_call *call)
+{
+    struct bytes repository = api_query(call, "repository");
+    struct write_rule rule = {};
+
+    if (repository_name_is_valid(repository)) {
+        catalog_write_rule(call->txn, repository, &rule);
+    }
+    return rule.pipeline;
+}
+
 enum error pipeline_list(struct api_call *call)
 {
+    const struct bytes name = api_query(call, "name"), holder = pipeline_of_query(call);
+    const bool has_repository = api_query(call, "repository").size > 0;
     uint64_t now_ms = agreed_time_ms(call->worker);
     struct policy_record policy;
     struct settings_viewer viewer;
@@ -49,7 +65,9 @@ enum error pipeline_list(struct api_call *call)
         struct policy_change change;
         bool waits;
 
-        if (!pipeline_is_visible(&viewer, policy.name)) {
+        if ((name.size > 0 && !bytes_equal(name, policy.name)) ||
+            (has_repository && !bytes_equal(holder, policy.name)) ||
+            !pipeline_is_visible(&viewer, policy.name)) {
             continue;
         }
         waits = policy_change_find(call->txn, policy.name, now_ms, &change) == OK ||
