@@ -2,6 +2,7 @@
 that is ten times as large."""
 import argparse
 import contextlib
+import functools
 import itertools
 import json
 import pathlib
@@ -72,6 +73,7 @@ class Registry:
     def __init__(self, data: pathlib.Path, size: Size, enter: Callable[[Any], Any]):
         self.site = site = Site(data, size, enter, logging="")
         self.facts = json.loads((data / growth_fill.FACTS_FILE).read_text())
+        self.counts = False
         self.views = self.facts["views"] + growth_fill.VIEWS
         self.names = site.names | {"place": site.place, "promotion": site.names["promotions.id"],
                                    "waiting": self.facts["waiting"]}
@@ -85,12 +87,23 @@ class Registry:
 
     def watch(self, work: Callable[[], tuple[float, float]]) -> Cost:
         """work: returns Cost.ms and Cost.size."""
-        pid, requests = self.site.pids[0], self.requests()
+        pid, requests = self.site.pids[0], self.requests() if self.counts else 0
         pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")  # Resets the peak to the present size.
         memory, cpu = caisson.peak_memory(pid), cpu_seconds([pid])
         ms, size = work()
         cpu, memory = cpu_seconds([pid]) - cpu, caisson.peak_memory(pid) - memory
-        return Cost(ms, cpu * 1e3, self.requests() - requests - 1, max(memory, 0) / 2**20, size)
+        requests = self.requests() - requests - 1 if self.counts else 0
+        return Cost(ms, cpu * 1e3, requests, max(memory, 0) / 2**20, size)
+
+    def repeat(self, measure: Callable[[], list[Cost]], turns: int) -> list[Cost]:
+        """A first round warms up. It counts the requests, which is slow, and the memory that later rounds reuse.
+        Of the CPU times, the least one has the smallest share of the node's background jobs."""
+        self.counts = True
+        first = measure()
+        self.counts = False
+        return [Cost(statistics.median(one.ms for one in later), min(one.node_ms for one in later), warm.requests,
+                     max(one.node_mib for one in (warm, *later)), max(one.size for one in later))
+                for warm, *later in zip(first, *[measure() for _ in range(turns)])]
 
     def run(self, run: Run, names: Names) -> Cost:
         site = self.site
@@ -123,21 +136,15 @@ class Registry:
         return costs
 
 
-def median(costs: tuple[Cost, ...]) -> Cost:
-    """The first round warms up. It counts only for memory, which the node keeps for the later ones."""
-    return Cost(*map(statistics.median, zip(*costs[1:])))._replace(node_mib=max(one.node_mib for one in costs))
-
-
 def time_commands(options: argparse.Namespace, registries: list[Registry], failures: list[str]) -> Iterator[Row]:
     for story in growth_commands.stories():
         if not any(re.search(options.only or "", run.name) for run in story.runs):
             continue
         try:
-            turns = [[one.tell(story) for one in registries] for _ in range(options.turns + 1)]
+            small, large = [one.repeat(functools.partial(one.tell, story), options.turns) for one in registries]
         except Failed as why:
             failures.append(str(why))
             continue
-        small, large = (map(median, zip(*costs)) for costs in zip(*turns))
         for run, *costs in zip(story.runs, small, large):
             yield Row(run.name, story.is_about_one, *costs)
 
@@ -150,20 +157,20 @@ def time_views(options: argparse.Namespace, registries: list[Registry]) -> list[
     rivals.need("chromedriver", "chromium-driver")
     import browser  # It needs what few machines have.
 
-    def load(registry: Registry, address: str, css: str) -> Cost:
+    def load(registry: Registry, address: str, css: str) -> list[Cost]:
         def work() -> tuple[float, float]:
             ms, _, size = large_page.load(page, address, css)
             return ms, size / 1000
 
         large_page.leave(page)
-        return registry.watch(work)
+        return [registry.watch(work)]
 
     costs = []
     with contextlib.closing(browser.Browser()) as page:
         for registry in registries:
             page.begin(registry.site.cluster.url(1)).log_in(registry.site.cluster.admin)
-            costs.append([median(tuple(load(registry, *registry.views[i][1:])
-                                       for _ in range(options.turns + 1))) for i in wanted])
+            costs.append([registry.repeat(functools.partial(load, registry, *registry.views[i][1:]), options.turns)[0]
+                          for i in wanted])
     return [Row(views[i][0], bool(VIEWS_OF_ONE.match(views[i][1])), small, large)
             for i, small, large in zip(wanted, *costs)]
 

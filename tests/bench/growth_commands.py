@@ -112,7 +112,7 @@ def reads_of_one() -> list[Story]:
         "statistics show --pipeline team0", "audit list --limit 20", "audit show 42", f"audit list --object {SERVICE}",
         f"event list --repositories {SERVICE}", "quota show 'dev/team0/**'", "cache show 'cache/**'",
         "retention show team0", "exception show cve", "webhook show team0", "scanner show trivy", "remote show hub",
-        "remote tags hub", "remote test hub/library/app:1.0", "remote refresh hub/library/app:1.0",
+        "remote tags hub --refused", "remote test hub/library/app:1.0", "remote refresh hub/library/app:1.0",
         "remote client-config containerd", "mirror show mirrored", "mirror test mirrored", "mirror run mirrored",
         "virtual show all", f"user show {USER}", "group show team0", "robot show t0-ci", "health",
         *(Run(f"{noun} list", who="lead") for noun in ("group", "robot", "webhook", "retention", "pipeline")),
@@ -203,7 +203,7 @@ def newest_hold(site: Site, _: Names) -> Names:
 
 
 def pods(_: Site, names: Names) -> str:
-    return json.dumps({"kind": "PodList", "items": [{"metadata": {"name": "web"}, "status": {"containerStatuses": [{
+    return json.dumps({"kind": "List", "items": [{"kind": "Pod", "status": {"phase": "Running", "containerStatuses": [{
         "image": f"registry.example/{SERVICE}:1.0.0", "imageID": f"registry.example/{SERVICE}@{names['digest']}"}]}}]})
 
 

@@ -97,6 +97,7 @@ def fill_traces(admin: Many, size: Size) -> None:
     admin.all(("PUT", f"{API}/tag-ends", {"repository": f"dev/{name}", "tag": "1.6.0", "in": "300d"})
               for name, _ in images)
     admin.all(("POST", f"{API}/quarantines", {"digest": digest_of(manifest(f"dev/team{i}/svc9", 4)),
+                                              "repositories": f"*/team{i}/svc9",  # All images have the same layers.
                                               "mode": "block-promotion", "reason": "a leak"}) for i in teams)
     admin.all(("POST", f"{API}/holds", {"repositories": f"prod/team{i}/svc8", "reason": "an audit"}) for i in teams)
     admin.all(("PUT", f"{API}/exceptions/team{i}-{k}", {

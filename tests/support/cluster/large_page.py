@@ -76,7 +76,7 @@ def make_large(shop, repositories, tags, pipelines=50, promotions=200):
     pushed = shop.do("GET", f"/repositories/{big}/tags?tag=own")["tags"][0]["since"]
     return [
         ("all pipelines", "#/board", ".board td"),
-        ("a service of the last one", f"#/board?q=of-{teams[-1]}", ".board td"),
+        ("a service of the last one", f"#/board?q=of-{teams[-1]}", ".overview"),
         ("releases", "#/board/shop", ".board td"),
         ("their graph", "#/board/shop?tab=graph", title),
         ("their statistics", "#/board/shop?tab=statistics", title),
