@@ -203,8 +203,10 @@ def newest_hold(site: Site, _: Names) -> Names:
 
 
 def pods(_: Site, names: Names) -> str:
-    return json.dumps({"kind": "List", "items": [{"kind": "Pod", "status": {"phase": "Running", "containerStatuses": [{
-        "image": f"registry.example/{SERVICE}:1.0.0", "imageID": f"registry.example/{SERVICE}@{names['digest']}"}]}}]})
+    container = {"name": "web", "image": f"registry.example/{SERVICE}:1.0.0"}
+    status = container | {"imageID": f"registry.example/{SERVICE}@{names['digest']}"}
+    return json.dumps({"kind": "List", "items": [{"kind": "Pod", "spec": {"containers": [container]},
+                                                  "status": {"phase": "Running", "containerStatuses": [status]}}]})
 
 
 def content() -> list[Story]:
