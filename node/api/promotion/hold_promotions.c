@@ -17,9 +17,12 @@
 #include "promotion/lifecycle/supersede.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
+#include "promotion/record/hold_records.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/table.h"
+
+#include <string.h>
 
 constexpr unsigned LIST_MAX = 1000;
 /* Limits of one page: the promotions that are evaluated, and the bytes of those that are listed. */
@@ -107,6 +110,21 @@ static void add_order(struct lifting *lifting, const struct promotion *promotion
     }
 }
 
+/* False if all lifted holds are on other pipelines. That saves the evaluation. */
+static bool may_concern(const struct lifting *lifting, const struct promotion *promotion)
+{
+    struct hold hold;
+
+    HOLD_FOR_EACH_PLANNED (hold, lifting->txn, lifting->now_ms) {
+        if ((hold.pipeline.size == 0 || bytes_equal(hold.pipeline, promotion->pipeline)) &&
+            memmem(lifting->lifted.data, lifting->lifted.size, hold.id.data, hold.id.size) !=
+                NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* NULL: lifting the holds does not release this promotion. */
 static json_t *released_json(struct api_call *call, struct bytes id, struct bytes lifted)
 {
@@ -117,6 +135,10 @@ static json_t *released_json(struct api_call *call, struct bytes id, struct byte
     json_t *entry = NULL;
 
     if (promotion_load(call->txn, id, &promotion) != OK) {
+        return NULL;
+    }
+    if (!may_concern(&lifting, &promotion)) {
+        promotion_destroy(&promotion);
         return NULL;
     }
     evaluate_stored(call->txn, &promotion, lifting.now_ms, &evaluation);
