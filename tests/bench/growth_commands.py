@@ -225,7 +225,7 @@ def content() -> list[Story]:
         Story("hold create --pipeline team0 --reason incident", newest_hold, "hold show {hold}", "hold delete {hold}"),
         Story("stage freeze prod --pipeline team0 --reason incident", "stage unfreeze prod --pipeline team0"),
         Story(f"image export {other} --to {{place}}/{{n}}.tar", "image import {place}/{n}.tar --into copy{n}"),
-        Story(push_trial, Run(f"scan run {image}", (0, 3)), repository="scanned/app{n}"),
+        Story(push_trial, Run(f"scan run {image} --wait 0", (0, 3)), repository="scanned/app{n}"),
         Story(begin_upload, "upload delete {id}", repository=SERVICE),
         Story("gc run", "retention run", is_about_one=False)]
 
