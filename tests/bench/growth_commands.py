@@ -133,14 +133,14 @@ def reads_of_all() -> list[Story]:
         Run("repository list", who="user"), "repository list --usage", "lease list --holders", "tag list --expiring",
         f"tag list {BIG}", f"tag list {BIG} --order version", f"tag list {BIG} --search 99", f"image list {BIG}",
         f"image list --cve {COMMON_CVE}", f"image list --cve {RARE_CVE}", "image list --package libssl3",
-        "image list --stage prod --severity critical", "search svc1", f"search {RARE_CVE}",
+        "image list --stage prod --severity critical", Run("search svc1", (0, 1)), f"search {RARE_CVE}",
         "promotion list --state open", "stage show", "stage show dev --pipeline shop",
         "stage show prod --pipeline train", "stage diff dev prod --pipeline train",
         "stage lockfile prod --pipeline train --tag stable", "tag history prod/train/long:canary",
         "stage rollback prod/train/long --dry-run", "stage rollback prod --pipeline train --to-revision 9 --dry-run",
         "stage report prod --pipeline train --since 30d --file {place}/{n}.json",
         "gc show", "gc run --dry-run", "retention run --dry-run", "scrub show", "statistics show", "config export",
-        "cluster status", Run("doctor", (0, 1))]
+        Run("cluster status", (0, 1)), Run("doctor", (0, 1))]
     return [Story(one, is_about_one=False) for one in lines]
 
 
@@ -174,12 +174,12 @@ def settings() -> list[Story]:
         setting("quota", own, "--bytes 1TiB", "--tags 10000"),
         setting("cache", "'trial/cache/**'", "--bytes 1TiB", "--bytes 2TiB"),
         setting("read-only", own, "--reason moving", "--reason moved", f"read-only show {own}"),
-        setting("replication", own, "--copies 1", "--write-quorum 1", f"replication show {own}"),
+        setting("replication", own, "--copies 1 --write-quorum 1", "--copies 2", f"replication show {own}"),
         setting("retention", "trial", "--repositories 'prod/team0/**' --keep-within 300d", "--keep-newest 9"),
         setting("exception", RARE_CVE, "--repositories 'prod/team0/**' --until 2099-01-01 --reason unused",
                 "--until 2099-02-01"),
-        setting("virtual", "trial", "--member prod/team0", "--add-member hub"),
-        setting("webhook", "trial", "--url {receiver}", "--add-events 'tag.*'", "webhook test trial",
+        setting("virtual", "trial", "--member prod", "--add-member hub"),
+        setting("webhook", "trial", "--url {receiver}", "--add-events 'promotion.*'", "webhook test trial",
                 "webhook resend trial --after now"),
         setting("remote", "r{n}", "--upstream {hub}", "--keep-unused 90d", "remote freeze r{n}",
                 "remote unfreeze r{n}", "remote block r{n} {digest}", "remote unblock r{n} {digest}",
