@@ -30,27 +30,32 @@ ZOT_LOGIN = ("bench", "bench")
 ZOT_HASH = "$5$rounds=1000$caissonbench$MR9Uy3QR.IkK7qR19xOXCXjcp1zvw1CDGmiOviA.537"
 
 
-def get_zot():
-    """Builds zot and its benchmark zb into build/tools, through Go's module proxy, and returns their paths. That takes
-    minutes, and 3 GB of Go's caches."""
-    paths = [go_tool.TOOLS / name for name in ("zot", "zb")]
+def build_with_go(module, version, *programs):
+    """Builds programs of the module's folder cmd into build/tools, unless they are there, and returns their paths.
+    Unlike go_tool.install(), it leaves the compiler's optimizations on, because a peer's speed is measured."""
+    paths = [go_tool.TOOLS / name for name in programs]
     go = shutil.which("go")
     if go is None:
-        raise rivals.Missing("Go, which builds zot, is not installed")
-    if all(go_tool.is_there(go, path, *ZOT) for path in paths):
+        raise rivals.Missing(f"Go, which builds {module}, is not installed")
+    if all(go_tool.is_there(go, path, module, version) for path in paths):
         return paths
     go_tool.TOOLS.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="caisson-zot.") as at:
+    with tempfile.TemporaryDirectory(prefix="caisson-peer.") as at:
         # `go install` refuses it, as it does modules that replace others.
         (pathlib.Path(at) / "go.mod").write_text("module peers\n\ngo 1.27\n")
-        for words in (["get", "@".join(ZOT)],
+        for words in (["get", f"{module}@{version}"],
                       ["build", "-trimpath", "-ldflags", "-s -w", "-o", f"{go_tool.TOOLS}/",
-                       *(f"{ZOT[0]}/cmd/{path.name}" for path in paths)]):
+                       *(f"{module}/cmd/{name}" for name in programs)]):
             done = subprocess.run([go, *words], cwd=at, env=os.environ | {"GOFLAGS": "-mod=mod"}, capture_output=True,
                                   text=True, timeout=go_tool.TIMEOUT, check=False)
             if done.returncode != 0:
                 raise rivals.Missing(f"go {' '.join(words)} failed: {done.stderr.strip()[-500:]}")
     return paths
+
+
+def get_zot():
+    """Builds zot and its benchmark zb, and returns their paths. That takes minutes, and 3 GB of Go's caches."""
+    return build_with_go(*ZOT, "zot", "zb")
 
 
 def _zot(network, syncs, tls):

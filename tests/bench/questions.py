@@ -22,6 +22,7 @@ import headlines
 import links
 import peers
 import release
+import replicated
 import report
 import rivals
 import rollout
@@ -299,7 +300,8 @@ def ask_many_tags(options, answer, enter):
 
 # In the order of the page, so that an interrupted run has measured what matters most.
 ALL = {"headlines": headlines.ask_headlines, "release": release.ask_release, "rollout": rollout.ask_rollout,
-       "links": links.ask_links, "failover": ask_failover, "company": company.ask_company,
+       "replicated": replicated.ask_replicated, "links": links.ask_links, "failover": ask_failover,
+       "company": company.ask_company,
        "crane": ask_crane, "tls": ask_tls, "zb": zb.ask_zb, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
        "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages}
 PROFILED = ("release", "links", "crane", "tls", "zb", "get", "etcd")

@@ -1,5 +1,5 @@
 """The question `release` of scripts/bench: push a new version of each service, promote all of them with their
-signatures through two stages, and pull them. Caisson and zot get the same images from the same clients."""
+signatures through two stages, and pull them. Caisson and its peer get the same images from the same clients."""
 import collections
 import contextlib
 import itertools
@@ -95,7 +95,7 @@ class Release:
             "--pipeline", PIPELINE, "--to", target, "-o", "json", code=code))
 
     def promote(self, registry):
-        """For zot, one crane for each service copies the new tags, which are the image's and the signature's. It
+        """For a peer, one crane for each service copies the new tags, which are the image's and the signature's. It
         mounts their blobs. That is faster than one crane for each tag."""
         for source, target in zip(STAGES, STAGES[1:]):
             if registry.name == OURS:
@@ -159,8 +159,8 @@ def cost_of(registry, phase):
     return Cost(*(end - start for start, end in zip(before, clocks())))
 
 
-def measure(options, release, registries, sync_us):
-    """Returns {registry's name: {phase: a Cost for each round}}."""
+def measure(options, release, registries, sync_us=0, also_at_one=False):
+    """Returns {registry's name: {phase: a Cost for each round}}. also_at_one: adds Caisson's pulls from one node."""
     costs = {registry.name: collections.defaultdict(list) for registry in registries}
 
     def one_round(registry):
@@ -174,7 +174,7 @@ def measure(options, release, registries, sync_us):
         assert not sync_us or registry.delayed_syncs() > syncs, f"no sync of {registry.name} was delayed"
         release.check_pulls()
         release.check_stages(registry)
-        if registry.name == OURS and not sync_us and not registry.haproxy:
+        if registry.name == OURS and also_at_one:
             time.sleep(peers.TRUST_SECONDS)
             phases[PULL_AT_ONE].append(cost_of(registry, lambda ours: release.pull(ours, ours.hosts[:1])))
             release.check_pulls()
@@ -199,10 +199,10 @@ def add_row(answer, work, ours, peer, theirs, link_seconds, aim=None):
     answer.compared(work, found, OURS, peer, aim, limits=list(found)[2:])
 
 
-def add_rows(answer, release, costs, byte_seconds, suffix):
+def add_rows(answer, release, costs, byte_seconds, suffix, aims):
     (_, ours), (peer, theirs) = costs.items()
     nodes = len(release_site.NODES)
-    whole_aim, push_aim, pull_aim = AIMS.get(suffix, (None, None, None))
+    whole_aim, push_aim, pull_aim = aims
     # Each pushed byte must arrive at two nodes before the response.
     links = {PUSH: 2 * release.n_services * TOP_BYTES / release.shrink * byte_seconds / nodes, PROMOTE: 0,
              PULL: release.n_pullers * (BASE_BYTES + TOP_BYTES) / release.shrink * byte_seconds / nodes}
@@ -219,14 +219,19 @@ def add_rows(answer, release, costs, byte_seconds, suffix):
         add_row(answer, "the same pulls from only one node", ours[PULL_AT_ONE], peer, theirs[PULL], links[PULL] * nodes)
 
 
+def seconds_for_a_byte(site):
+    """On one of its links."""
+    probe = bytes(20 * beside.MB)
+    return statistics.median(beside.send_bare(site, probe) for _ in range(3)) / len(probe)
+
+
 def ask_release(options, answer, enter):
     if lacks := network.lacks():
         raise rivals.Missing(lacks)
     directory = pathlib.Path(enter(tempfile.TemporaryDirectory(prefix="caisson-bench.")))
     release, site = Release(options, directory), enter(contextlib.closing(release_site.Site(directory)))
     site.open()
-    probe = bytes(20 * beside.MB)
-    byte_seconds = statistics.median(beside.send_bare(site, probe) for _ in range(3)) / len(probe)
+    byte_seconds = seconds_for_a_byte(site)
     setups = {"": 0, balancer.BEHIND: 0, f", with syncs of {SLOW_SYNC_US // 1000} ms": SLOW_SYNC_US}
     # A profile watches only one cluster. Each setup gets new registries, because zot slows down with more tags.
     for suffix, sync_us in list(setups.items())[:1 if options.profile else None]:
@@ -236,4 +241,5 @@ def ask_release(options, answer, enter):
             if suffix == balancer.BEHIND:
                 for registry in registries:
                     stack.enter_context(registry.behind_haproxy())
-            add_rows(answer, release, measure(options, release, registries, sync_us), byte_seconds, suffix)
+            costs = measure(options, release, registries, sync_us, also_at_one=not suffix)
+            add_rows(answer, release, costs, byte_seconds, suffix, AIMS.get(suffix, (None, None, None)))

@@ -1,5 +1,5 @@
-"""The machines of `scripts/bench release`: three nodes of Caisson, zot and the clients, each in a network namespace
-with its own link, and optionally HAProxy. Both registries require TLS and a password."""
+"""The machines of `scripts/bench release` and `replicated`: three nodes of Caisson, its peers and the clients, each in
+a network namespace with its own link, and optionally HAProxy. All registries require TLS and a password."""
 import base64
 import concurrent.futures
 import contextlib
@@ -22,6 +22,7 @@ import peers
 SLOW_SYNCS = caisson.ROOT / "build" / "tests" / "bench_base_slow_syncs"
 NODES, ZOT, CLIENTS = (1, 2, 3), 5, (4, *range(6, 15))  # Numbers on the network, as in beside.py and peers.py.
 BALANCER = 15  # Its link is not limited, because it would otherwise set the speed of both registries.
+REPLICAS = (16, 17, 18)  # Of replicated_peer.py.
 STAGES = ("dev", "test", "prod")
 PIPELINE = "shop"
 
@@ -31,12 +32,14 @@ class Site(network.Network):
 
     def __init__(self, directory):
         self.directory, self.launcher = directory, []
-        super().__init__(BALANCER)
+        super().__init__(REPLICAS[-1])
 
-    def open(self):
-        for machine in (*NODES, ZOT, *CLIENTS):
+    def open(self, has_links=True):
+        """has_links: whether the speed of each machine's link is limited."""
+        servers = (*NODES, ZOT, *REPLICAS)
+        for machine in (*servers, *CLIENTS) if has_links else ():
             self.link(machine, beside.LINK)
-        self.tls = balancer.certificate(self.directory, [self.host(machine) for machine in (*NODES, ZOT, BALANCER)])
+        self.tls = balancer.certificate(self.directory, [self.host(machine) for machine in (*servers, BALANCER)])
         self.trust = ssl.create_default_context(cafile=self.tls[0])
         (self.directory / "no-certificates").mkdir()
 
@@ -54,7 +57,8 @@ class Site(network.Network):
 
 
 class Registry(peers.Server):
-    """hosts: each "address:port" that serves clients. count_file grows by a byte for each delayed sync."""
+    """hosts: each "address:port" that serves clients. count_file grows by a byte for each delayed sync. A replicated
+    registry also has killed(): a context in which its most important machine is dead. That is never the first host."""
 
     def __init__(self, site, name, hosts, pids, login, count_file):
         super().__init__(name, None, pids, login=login)
@@ -63,7 +67,7 @@ class Registry(peers.Server):
         self.serve_at(hosts)
 
     def serve_at(self, hosts):
-        self.hosts = hosts
+        self.hosts, self.addresses = hosts, [host.split(":") for host in hosts]
         (self.home / "config.json").write_text(json.dumps({"auths": {
             host: {"auth": self.basic(self.login)} for host in hosts}}))
 
@@ -152,6 +156,16 @@ def nodes(site, name, public_key, sync_us):
             return leaders and status["under_replicated"] == 0 and all(
                 registry.read("/readyz", host=host) for host in registry.hosts)
         registry.settled = lambda: caisson.wait_until(is_settled, 60, "three ready nodes with all copies")
+
+        @contextlib.contextmanager
+        def killed():
+            registry.settled()
+            leader = next(node for node in NODES if cluster.address(node, 0) == registry.hosts[-1])
+            cluster.kill(leader)
+            yield
+            cluster.launch(leader)
+            registry.pids = [cluster.pid(node) for node in NODES]
+        registry.killed = killed
         registry.settled()
         yield registry
 

@@ -20,7 +20,10 @@ OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
 ZB_ROW = "the 12 tests of zot's benchmark `zb`, which repeats its layers"
 HEADLINES = "headlines"  # The README repeats this question's table, and then these rows of other tables.
-README_ROWS = (ZB_ROW, "the next write after the leader is paused", "memory after 900 blobs of 60 kB")
+README_ROWS = {"replicated": ("a release of 20 services", "1,000 machines pull an image at once",
+                              "push of 100 MB with TLS and a login", "the first push after a machine is killed"),
+               "failover": ("the next write after the leader is paused",), "zb": (ZB_ROW,),
+               "memory": ("memory after 900 blobs of 60 kB",)}
 RATE = "a second"
 ALL_CORES = "all cores busy"  # This limit rises when the nodes need less CPU time, so it lowers no aim.
 SHARE_OF_LIMIT = 0.9  # Replaces an aim that lies above a limit.
@@ -195,7 +198,8 @@ class Report:
         files[PAGE] = replace_table(files[PAGE], RUN_MARK, ["this run", "value"], self._facts(answers))
         public = [row for name in order if name != HEADLINES for row in read_table(files[PAGE], mark_of(name))]
         figures = read_table(files[PAGE], mark_of(HEADLINES))
-        figures += [row for row in public if row["benchmark"] in README_ROWS]
+        figures += [row for name, wanted in README_ROWS.items() for row in read_table(files[PAGE], mark_of(name))
+                    if row["benchmark"] in wanted]
         files["README.md"] = replace_table(files["README.md"], "\n## Figures\n", COMPARED, figures)
         files["docs/reference/benchmarks-ratios.svg"] = ratios_plot(public)
         if "many-tags" in answers and "many-nodes" in answers:

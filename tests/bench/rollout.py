@@ -116,6 +116,15 @@ def hosts_of(server):
     return [f"{host}:{port}" for host, port in server.addresses]
 
 
+def add_comparison(options, answer, rollout, ours, peer, aim):
+    """Both servers have the image."""
+    found = beside.by_turns(options, {one.name: (lambda _, one=one: rollout.pull("directly", one), one)
+                                      for one in (ours, peer)})
+    assert not rollout.failures[ours.name], rollout.failures  # A failed pull may be a quick one.
+    answer.compared(f"{MACHINES:,} machines pull an image at once", found, ours.name, peer.name, aim)
+    answer.alone("failed pulls in that comparison", rollout.failed(ours), peer=peer.name, theirs=rollout.failed(peer))
+
+
 def rows_of_three_nodes(options, answer, rollout, cluster, server):
     def term():
         return json.loads(rollout.call(server, "GET", "/api/v1/cluster"))["term"]
@@ -127,11 +136,7 @@ def rows_of_three_nodes(options, answer, rollout, cluster, server):
         server.pids[2] = cluster.pid(3)
     with peers.registry("zot", tls=rollout.tls) as zot:
         rollout.push(zot)
-        found = beside.by_turns(options, {one.name: (lambda _, one=one: rollout.pull("directly", one), one)
-                                          for one in (server, zot)})
-    assert not rollout.failures[server.name], rollout.failures  # A failed pull may be a quick one.
-    answer.compared(f"{MACHINES:,} machines pull an image at once", found, server.name, zot.name, 2)
-    answer.alone("failed pulls in that comparison", rollout.failed(server), peer=zot.name, theirs=rollout.failed(zot))
+        add_comparison(options, answer, rollout, server, zot, 2)
     before = term()
     rollout.pull("within a minute", server, 5000, 60)
     elections, peak = term() - before, max(map(caisson.peak_memory, server.pids)) >> 20
