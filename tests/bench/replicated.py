@@ -1,9 +1,9 @@
 """The question `replicated` of scripts/bench: Caisson beside another registry that survives the loss of a machine. Both
-have three machines in network namespaces, and require TLS and a password."""
+have three machines in network namespaces, and require TLS and a password. Each row uses the store that was faster for
+its kind of work: Garage for many clients, and MinIO for the pushes of one."""
 import argparse
 import contextlib
 import pathlib
-import shutil
 import tempfile
 import time
 from collections.abc import Iterator
@@ -24,10 +24,10 @@ import sick_disks
 import signer
 from release import OURS
 from release_site import CLIENTS, Registry, Site
+from replicated_peer import Garage, Machines, MinIO
 
 AIM = 3
 MOST_TURNS = 3  # A round of the peer takes up to half a minute.
-PEER = replicated_peer.NAME
 
 
 @contextlib.contextmanager
@@ -38,9 +38,9 @@ def new_site(has_links: bool) -> Iterator[Site]:
 
 
 @contextlib.contextmanager
-def both(site: Site, key: signer.Signer | None = None) -> Iterator[list[Registry]]:
+def both(site: Site, store: type[Machines], key: signer.Signer | None = None) -> Iterator[list[Registry]]:
     """Caisson and the peer. key: the one that Caisson's gates trust."""
-    with replicated_peer.running(site) as peer, \
+    with replicated_peer.running(site, store) as peer, \
             release_site.nodes(site, OURS, (key or signer.Signer(site.directory)).pem, 0) as ours:
         yield [ours, peer]
 
@@ -48,13 +48,13 @@ def both(site: Site, key: signer.Signer | None = None) -> Iterator[list[Registry
 def rows_of_release(options: argparse.Namespace, answer: report.Answer) -> None:
     with new_site(has_links=True) as site:
         job, byte_seconds = release.Release(options, site.directory), release.seconds_for_a_byte(site)
-        with both(site, job.key) as registries:
+        with both(site, Garage, job.key) as registries:
             costs = release.measure(options, job, registries)
         release.add_rows(answer, job, costs, byte_seconds, "", (AIM, None, None))
 
 
 def rows_of_rollout(options: argparse.Namespace, answer: report.Answer) -> None:
-    with new_site(has_links=False) as site, both(site) as registries:
+    with new_site(has_links=False) as site, both(site, Garage) as registries:
         job, crane = rollout.Rollout(options, site.directory), crane_push.Crane(site.directory)
         crane_push.write_layout(crane.layout, job.blobs, job.manifest)
         for registry in registries:
@@ -63,23 +63,14 @@ def rows_of_rollout(options: argparse.Namespace, answer: report.Answer) -> None:
 
 
 def rows_of_one_client(options: argparse.Namespace, answer: report.Answer) -> None:
-    with new_site(has_links=False) as site, both(site) as registries:
-        crane, pulled = crane_push.Crane(site.directory), site.directory / "pulled"
-
-        def seconds(registry: Registry, *words: object) -> float:
-            begun = time.perf_counter()
-            registry.run(CLIENTS[0], crane.program, *words)
-            return time.perf_counter() - begun
-
-        def image_at(registry: Registry) -> str:
-            return f"{registry.hosts[0]}/{distribution.REPOSITORY}:{crane_push.TAG}"
+    with new_site(has_links=False) as site, both(site, MinIO) as registries:
+        crane, peer = crane_push.Crane(site.directory), registries[1].name
 
         def push(registry: Registry) -> float:
-            return seconds(registry, "push", crane.layout, image_at(registry))
-
-        def pull(registry: Registry) -> float:
-            shutil.rmtree(pulled, ignore_errors=True)
-            return seconds(registry, "pull", "--format", "oci", image_at(registry), pulled)
+            begun = time.perf_counter()
+            registry.run(CLIENTS[0], crane.program, "push", crane.layout,
+                         f"{registry.hosts[0]}/{distribution.REPOSITORY}:{crane_push.TAG}")
+            return time.perf_counter() - begun
 
         def small_image() -> None:
             crane.prepare([docker_push.fresh(questions.scaled(options, release.TOP_BYTES))])
@@ -96,15 +87,14 @@ def rows_of_one_client(options: argparse.Namespace, answer: report.Answer) -> No
             registry.settle()
             return took
 
-        for work, act, prepare, aim in (
-                ("push of 100 MB with TLS and a login", push, lambda: questions.new_image(options, crane), AIM),
-                ("pull of 100 MB with TLS and a login", pull, questions.expire_checks, None),
-                ("push of an image of 2.5 MB", push, small_image, None)):
-            answer.compared(work, questions.turns_of(options, registries, act, prepare), OURS, PEER, aim)
+        for work, prepare, aim in (
+                ("push of 100 MB with TLS and a login", lambda: questions.new_image(options, crane), AIM),
+                ("push of an image of 2.5 MB", small_image, None)):
+            answer.compared(work, questions.turns_of(options, registries, push, prepare), OURS, peer, aim)
         # The CPU time is left out, because that of a killed process is lost.
         found = beside.by_turns(options, {one.name: (lambda _, one=one: push_after_kill(one), None)
                                           for one in registries}, small_image)
-        answer.compared("the first push after a machine is killed", found, OURS, PEER, AIM)
+        answer.compared("the first push after a machine is killed", found, OURS, peer, AIM)
 
 
 def ask_replicated(options: argparse.Namespace, answer: report.Answer, _enter: object) -> None:
