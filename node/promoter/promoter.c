@@ -147,7 +147,7 @@ struct promoter {
     char verified[PROMOTION_ID_SIZE + 1];
     struct evidence_wanted wanted;
     struct buffer *change; /* The pool writes the command for an automatic change here. */
-    bool has_change;
+    bool has_command;
     uint64_t busy_ns;           /* catalog_machine_busy_ns() when that was proposed. */
     size_t n_taken;             /* Changes taken in this turn. */
     uint64_t turn_ms, large_ms; /* By steady clock: the last turn, and the next large promotion. */
@@ -236,7 +236,7 @@ static void take_run(struct pool_work *work)
 {
     struct promoter *promoter = container_of(work, struct promoter, aside);
 
-    promoter->has_change = automatic_watch_next(
+    promoter->has_command = automatic_watch_next(
         promoter->automatic, agreed_stamp_ms(promoter->worker), promoter->change);
 }
 
@@ -246,7 +246,7 @@ static void take_done(struct pool_work *work)
 
     if (!periodic_end(&promoter->job)) {
         buffer_release(promoter->change);
-    } else if (promoter->has_change) {
+    } else if (promoter->has_command) {
         promoter->n_taken++;
         promoter->busy_ns = catalog_machine_busy_ns();
         FAILPOINT("promoter.before_take");
