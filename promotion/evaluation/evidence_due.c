@@ -64,7 +64,7 @@ static void add_tagged_subjects(struct catalog_txn *txn, struct bytes repository
     TAG_OF_FOR_EACH (tag, txn, repository, attachment) {
         if (attachment_subject(tag, &subject)) {
             evidence_wanted_add_due(txn, repository, &subject, &wanted->pipeline->trust_revision,
-                                    now_ms, wanted);
+                                    now_ms, NULL, wanted);
         }
         if (++n == TAGS_MAX) {
             break;
@@ -90,9 +90,10 @@ bool evidence_due_of_change(struct catalog_txn *txn, const struct changed_manife
         return false;
     }
     /* An image may arrive after its attachments, or with them. */
-    evidence_wanted_add_due(txn, repository, &change->digest, &stage->trust, now_ms, wanted);
+    evidence_wanted_add_due(txn, repository, &change->digest, &stage->trust, now_ms, NULL, wanted);
     if (manifest.subject.algorithm != 0) {
-        evidence_wanted_add_due(txn, repository, &manifest.subject, &stage->trust, now_ms, wanted);
+        evidence_wanted_add_due(txn, repository, &manifest.subject, &stage->trust, now_ms, NULL,
+                                wanted);
     }
     if (!manifest_is_runnable(&manifest)) {
         add_tagged_subjects(txn, repository, &change->digest, now_ms, wanted);
@@ -133,7 +134,7 @@ static struct digest next_manifest(struct catalog_txn *txn, struct bytes reposit
 }
 
 bool evidence_due_of_next(struct catalog_txn *txn, struct due_walk *walk, uint64_t now_ms,
-                          struct evidence_wanted *wanted)
+                          json_t *settled, struct evidence_wanted *wanted)
 {
     struct bytes repository = next_repository(txn, walk);
     struct pipeline *pipeline = NULL;
@@ -148,7 +149,8 @@ bool evidence_due_of_next(struct catalog_txn *txn, struct due_walk *walk, uint64
     if (next.digest.algorithm == 0) {
         pipeline_release(pipeline);
     } else if (use_pipeline(wanted, pipeline)) {
-        evidence_wanted_add_due(txn, repository, &next.digest, &stage->trust, now_ms, wanted);
+        evidence_wanted_add_due(txn, repository, &next.digest, &stage->trust, now_ms, settled,
+                                wanted);
     } else {
         return false;
     }

@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "store/catalog/name.h"
 
+#include <jansson.h>
 #include <stdint.h>
 
 /* Finds the evidence of images in stages that must be verified although nobody asks for it: it is
@@ -39,8 +40,10 @@ struct due_walk {
     struct digest digest;
 };
 
-/* Examine the next manifest, or skip the next repository. Returns false like the function above. */
+/* Examine the next manifest, or skip the next repository. Returns false like the function above.
+ * settled: see evidence_wanted_add_due(). */
 [[nodiscard]] bool evidence_due_of_next(struct catalog_txn *txn, struct due_walk *walk,
-                                        uint64_t now_ms, struct evidence_wanted *wanted);
+                                        uint64_t now_ms, json_t *settled,
+                                        struct evidence_wanted *wanted);
 
 #endif

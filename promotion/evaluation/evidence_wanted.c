@@ -20,7 +20,10 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/subcharts.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/result_scope.h"
+#include "store/catalog/content/walk_budget.h"
 #include "store/catalog/scans/scans.h"
+#include "store/catalog/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +34,7 @@ struct search {
     struct bytes repository;
     const struct digest *trust;
     uint64_t now_ms;
+    json_t *settled; /* See evidence_wanted_add_due(). */
     struct evidence_wanted *out;
 };
 
@@ -57,6 +61,30 @@ static bool is_listed(const struct evidence_wanted *wanted, const struct digest 
     return i < wanted->n;
 }
 
+/* What the other repositories add depends on the subject, the keys, and the pipelines that ask. */
+static void await_others_once(const struct search *search, const struct digest *subject,
+                              struct findings *findings)
+{
+    const uint64_t paid = walk_steps_paid(search->txn);
+    struct buffer memory;
+    const struct result_scope scope = result_scope_of(search->txn, search->repository, &memory);
+    const struct digest pipelines = result_scope_id(&scope);
+    struct table_key key = {.size = 0};
+
+    buffer_release(&memory);
+    table_key_add_digest(&key, subject);
+    table_key_add_digest(&key, search->trust);
+    table_key_add_digest(&key, &pipelines);
+    if (json_object_getn(search->settled, (const char *)key.data, key.size) != NULL) {
+        return;
+    }
+    findings_await_others(search->txn, subject, search->trust, search->now_ms, findings);
+    if (findings->n_unverified == 0 && walk_steps_paid(search->txn) > paid) {
+        json_object_setn_new_nocheck(search->settled, (const char *)key.data, key.size,
+                                     json_true());
+    }
+}
+
 static void visit_manifest(void *data, const struct image_manifest *manifest)
 {
     const struct search *search = data;
@@ -69,7 +97,12 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
     }
     findings_load(search->txn, search->repository, manifest->digest, manifest->index, search->trust,
                   search->now_ms, &findings);
-    findings_await_others(search->txn, manifest->digest, search->trust, search->now_ms, &findings);
+    if (search->settled != NULL) {
+        await_others_once(search, manifest->digest, &findings);
+    } else {
+        findings_await_others(search->txn, manifest->digest, search->trust, search->now_ms,
+                              &findings);
+    }
     for (i = 0; i < findings.n_unverified && out->n < EVIDENCE_TASKS_MAX; i++) {
         struct evidence_task *task;
 
@@ -276,12 +309,13 @@ void evidence_wanted_find_excerpts(struct catalog_txn *txn, const struct promoti
 
 void evidence_wanted_add_due(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *image, const struct digest *trust,
-                             uint64_t now_ms, struct evidence_wanted *out)
+                             uint64_t now_ms, json_t *settled, struct evidence_wanted *out)
 {
     struct search search = {.txn = txn,
                             .repository = repository,
                             .trust = trust,
                             .now_ms = now_ms + EVIDENCE_RENEWAL_MS,
+                            .settled = settled,
                             .out = out};
 
     /* Once a newer version has verified evidence, all records of this one are refused. */

@@ -64,10 +64,14 @@ void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline
 constexpr uint64_t EVIDENCE_RENEWAL_MS = 7 * 24 * 3600 * 1000;
 
 /* Add the evidence of an image in a stage that has no finding under these keys, or whose finding
- * expires soon. out may be all zero. The caller sets out->pipeline, and releases the result. */
+ * expires soon. out may be all zero. The caller sets out->pipeline, and releases the result.
+ *
+ * That reads all repositories that have the image, so a walk over all images would take quadratic
+ * time. Such a walk passes the same JSON object as settled to all its calls, and others pass NULL.
+ * It remembers the images that are in many repositories, and have nothing due there. */
 void evidence_wanted_add_due(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *image, const struct digest *trust,
-                             uint64_t now_ms, struct evidence_wanted *out);
+                             uint64_t now_ms, json_t *settled, struct evidence_wanted *out);
 void evidence_wanted_release(struct evidence_wanted *wanted);
 
 #endif

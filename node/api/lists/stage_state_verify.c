@@ -74,6 +74,7 @@ struct stage_verifier {
     enum pass pass;
     struct stage_iterator iterator;
     struct due_walk walk;
+    json_t *settled; /* For the whole pass; see evidence_wanted_add_due(). */
     uint64_t busy_ns;
 };
 
@@ -185,7 +186,7 @@ static bool examine_current_image(struct stage_walk *walk, const struct image_qu
         return false;
     }
     evidence_wanted_add_due(image->txn, image->repository, image->digest, &image->stage->trust,
-                            image->now_ms, &verifier->wanted);
+                            image->now_ms, verifier->settled, &verifier->wanted);
     return true;
 }
 
@@ -204,8 +205,9 @@ static void examine_all(struct stage_verifier *verifier, struct catalog_txn *txn
 {
     uint64_t began_ns = clock_monotonic_ns(), now_ms = agreed_time_ms(verifier->worker);
 
-    while (!verifier->walk.is_done && goes_on(verifier, began_ns) &&
-           evidence_due_of_next(txn, &verifier->walk, now_ms, &verifier->wanted)) {
+    while (
+        !verifier->walk.is_done && goes_on(verifier, began_ns) &&
+        evidence_due_of_next(txn, &verifier->walk, now_ms, verifier->settled, &verifier->wanted)) {
     }
     verifier->pass = verifier->walk.is_done ? PASS_NONE : PASS_ALL;
 }
@@ -241,6 +243,7 @@ static void start_pass_if_due(struct stage_verifier *verifier, struct catalog_tx
     verifier->busy_ns = 0;
     verifier->pass = table_count(txn, TABLE_PIPELINES) > 0 ? PASS_CURRENT : PASS_NONE;
     verifier->walk = (struct due_walk){};
+    json_object_clear(verifier->settled);
     stage_iterator_reset(&verifier->iterator);
 }
 
@@ -311,6 +314,7 @@ static void release(struct periodic *job)
     stage_iterator_reset(&verifier->iterator);
     queue_clear(&verifier->changed);
     queue_clear(&verifier->failed);
+    json_decref(verifier->settled);
     free(verifier);
 }
 
@@ -321,6 +325,7 @@ struct stage_verifier *stage_verifier_open(struct worker *first)
     verifier->worker = first;
     verifier->verify.data = verifier;
     verifier->retry_ms = RETRY_MS;
+    verifier->settled = json_object();
     verifier->iterator = (struct stage_iterator){.walk.examine = examine_current_image,
                                                  .is_wanted = evidence_is_read_in};
     periodic_open(&verifier->job, JOB_STAGE_EVIDENCE, first, tick, release);

@@ -161,7 +161,7 @@ static void test_findings__are_wanted_once_and_forgotten_after_a_month(void **st
     assert_int_equal(count_wanted(fixture, "A"), 1);
 }
 
-static bool is_due(struct catalog_fixture *fixture, const struct digest *digest)
+static bool is_due(struct catalog_fixture *fixture, const struct digest *digest, json_t *settled)
 {
     const struct digest trust = evidence_trust(fixture);
     struct evidence_wanted wanted = {};
@@ -170,7 +170,7 @@ static bool is_due(struct catalog_fixture *fixture, const struct digest *digest)
 
     catalog_read(fixture->catalog, &txn);
     evidence_wanted_add_due(&txn, text_of("dev/shop/web"), digest, &trust, fixture->time_ms,
-                            &wanted);
+                            settled, &wanted);
     has_one = wanted.n > 0;
     evidence_wanted_release(&wanted);
     catalog_read_end(&txn);
@@ -186,14 +186,41 @@ static void test_findings__of_a_stage_are_renewed_before_they_expire(void **stat
     trust = evidence_trust(fixture);
     evidence = evidence_attach(fixture, "one", &image, &by_ci);
     fixture->time_ms += FINDING_KEPT_MS - EVIDENCE_RENEWAL_MS - 60000;
-    assert_false(is_due(fixture, &image));
+    assert_false(is_due(fixture, &image, NULL));
     fixture->time_ms += 60000;
-    assert_true(is_due(fixture, &image));
+    assert_true(is_due(fixture, &image, NULL));
     ASSERT_GATE(fixture, GATE_PASS, "");
     assert_int_equal(evidence_record(fixture, &image, &evidence, &trust, &by_ci), OK);
     fixture->time_ms += EVIDENCE_RENEWAL_MS;
-    assert_false(is_due(fixture, &image));
+    assert_false(is_due(fixture, &image, NULL));
     ASSERT_GATE(fixture, GATE_PASS, "");
+}
+
+static void test_findings__a_walk_reads_the_many_repositories_of_an_image_once(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = fixture_image(fixture, "dev/shop/web", "web", "1.0"), evidence, trust;
+    json_t *settled = json_object();
+    char name[32];
+
+    assert_int_equal(evidence_guard(fixture, KEYS, SIGNED), OK);
+    trust = evidence_trust(fixture);
+    assert_false(is_due(fixture, &image, settled));
+    assert_int_equal(json_object_size(settled), 0);
+    for (int i = 0; i < 20; i++) {
+        snprintf(name, sizeof name, "dev/shop/copy%d", i);
+        (void)fixture_image(fixture, name, "web", "1.0");
+    }
+    assert_int_equal(shop_attach(fixture, name, "one", &image, &evidence), OK);
+    assert_true(is_due(fixture, &image, settled));
+    assert_int_equal(json_object_size(settled), 0);
+    assert_int_equal(evidence_record(fixture, &image, &evidence, &trust, &by_ci), OK);
+    assert_false(is_due(fixture, &image, settled));
+    assert_int_equal(json_object_size(settled), 1);
+    /* The repository's own attachments are still read. */
+    assert_int_equal(shop_attach(fixture, "dev/shop/web", "two", &image, &evidence), OK);
+    assert_true(is_due(fixture, &image, settled));
+    json_decref(settled);
 }
 
 static void test_findings__that_are_old_go_with_new_ones(void **state)
@@ -368,6 +395,7 @@ int main(void)
         SHOP_TEST(test_findings__end_with_the_keys_the_time_and_the_attachment),
         SHOP_TEST(test_findings__are_wanted_once_and_forgotten_after_a_month),
         SHOP_TEST(test_findings__of_a_stage_are_renewed_before_they_expire),
+        SHOP_TEST(test_findings__a_walk_reads_the_many_repositories_of_an_image_once),
         SHOP_TEST(test_findings__that_are_old_go_with_new_ones),
         SHOP_TEST(test_findings__keep_their_reports_until_they_are_replaced_or_forgotten),
         SHOP_TEST(test_findings__apply_is_the_same_everywhere),
