@@ -75,7 +75,7 @@ bool stage_overrules(struct catalog_txn *txn, struct bytes repository)
     if (are_apart(txn) || (txn->is_write && replays_below(txn, LEVEL_7))) {
         return false;
     }
-    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
+    STAGE_RULE_FOR_EACH_AT (rule, txn, repository) {
         if (rule.mode == WRITE_PROMOTION_ONLY && repository_glob_match(rule.pattern, repository)) {
             return true;
         }

@@ -2,6 +2,7 @@
 #define STORE_CATALOG_STAGE_RULES_H
 
 #include "base/bytes.h"
+#include "store/catalog/stage_rule_index.h"
 #include "store/catalog/table.h"
 
 /* The names of each stage, as store/ knows them. store/catalog/content/rules.h sets these records
@@ -30,10 +31,14 @@ bool stage_rule_next(struct table_cursor *cursor, struct stage_rule *out);
 #define STAGE_RULE_FOR_EACH_OF(rule, txn, pipeline)                                                \
     RECORD_FOR_EACH (rule, stage_rule_cursor(txn, pipeline), stage_rule_next)
 struct table_cursor stage_rule_cursor(struct catalog_txn *txn, struct bytes pipeline);
-/* Those whose pattern may overlap a glob (repository_globs_may_meet()), or match a name. */
+/* Those whose pattern may overlap a glob (repository_globs_may_meet()). */
 #define STAGE_RULE_FOR_EACH_NEAR(rule, txn, glob)                                                  \
     RECORD_FOR_EACH_WHERE (rule, table_cursor_under(txn, TABLE_RULES, BYTES_NONE),                 \
                            stage_rule_next_near, glob)
+/* Those whose pattern may match a repository. It usually reads only one pipeline's rules. */
+#define STAGE_RULE_FOR_EACH_AT(rule, txn, repository)                                              \
+    RECORD_FOR_EACH_WHERE (rule, stage_rule_index_cursor(txn, repository), stage_rule_next_near,   \
+                           repository)
 bool stage_rule_next_near(struct table_cursor *cursor, struct bytes glob, struct stage_rule *out);
 
 /* For lookups that have found a virtual repository, an alias or a remote for the name: must it give

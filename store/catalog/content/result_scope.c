@@ -121,7 +121,7 @@ bool result_counts_in(struct catalog_txn *txn, const struct result_scope *scope,
     if (scope->repository.size == 0 || bytes_equal(result_repository(txn, scope), repository)) {
         return true;
     }
-    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
+    STAGE_RULE_FOR_EACH_AT (rule, txn, repository) {
         if (is_in_stage(&rule, repository) &&
             result_reach(txn, scope, rule.pipeline) != RESULT_FOREIGN) {
             return true;
@@ -140,7 +140,7 @@ struct result_scope result_scope_of(struct catalog_txn *txn, struct bytes reposi
     size_t n = 0;
 
     buffer_init(&names, SIZE_MAX / 8);
-    STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
+    STAGE_RULE_FOR_EACH_AT (rule, txn, repository) {
         if (is_in_stage(&rule, repository)) {
             pack_string(&names, rule.pipeline);
             n++;

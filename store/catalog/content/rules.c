@@ -16,7 +16,6 @@
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
-#include "store/catalog/stage_rule_index.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
@@ -50,8 +49,7 @@ void catalog_write_rule(struct catalog_txn *txn, struct bytes repository, struct
     struct stage_rule rule;
 
     *out = (struct write_rule){.mode = WRITE_OPEN};
-    RECORD_FOR_EACH_WHERE (rule, stage_rule_index_cursor(txn, repository), stage_rule_next_near,
-                           repository) {
+    STAGE_RULE_FOR_EACH_AT (rule, txn, repository) {
         if (consider(&rule, repository, out)) {
             break;
         }
