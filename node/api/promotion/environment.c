@@ -25,6 +25,7 @@
 #include "promotion/views/release_states.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
@@ -202,13 +203,31 @@ static json_t *with_counts(struct api_call *call, const struct pipeline *pipelin
     return json_incref(repositories);
 }
 
-/* *states is NULL for the first tag of a repository. */
-static void add_state(struct catalog_txn *txn, const struct environment_part *part,
+static bool has_later_tag(struct catalog_txn *txn, struct bytes repository,
+                          const struct environment_instant *instant)
+{
+    struct newest_place place;
+    struct tag_record newest;
+
+    NEWEST_TAG_FOR_EACH (place, txn, repository, &(struct newest_place){}) {
+        return catalog_tag(txn, repository, place.name, &newest) != OK ||
+               !environment_has_reached(instant, newest.time_ms, newest.index);
+    }
+    return false;
+}
+
+/* *states is NULL for the first tag of a repository. The releases of an earlier instant take the
+ * history of all tags, for each page. So the later pages of the present use today's releases,
+ * unless one of these may be missing from the pages. */
+static void add_state(struct catalog_txn *txn, const struct environment_part *part, bool is_present,
                       const struct environment_tag *tag, struct release_states **states,
                       json_t *out)
 {
     if (*states == NULL) {
-        *states = release_states_open(txn, part->stage, tag->repository, &part->instant);
+        *states = release_states_open(
+            txn, part->stage, tag->repository,
+            is_present && !has_later_tag(txn, tag->repository, &part->instant) ? &ENVIRONMENT_NOW
+                                                                               : &part->instant);
     }
     json_object_set_new(out, "release", release_states_json(*states, &tag->interval.digest));
 }
@@ -222,6 +241,7 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
     struct image_scan scan = {
         .txn = call->txn, .pipeline = pipeline, .now_ms = agreed_time_ms(call->worker)};
     json_t *repositories = json_array(), *tags = NULL;
+    const bool is_present = part.instant.is_now;
     uint64_t index = catalog_txn_index(call->txn);
     struct bytes repository = BYTES_NONE;
     struct release_states *states = NULL;
@@ -234,7 +254,7 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
         index = page->after.number;
         part.after_repository = page->after.repository;
         part.after_tag = page->after.name;
-        if (part.instant.is_now) {
+        if (is_present) {
             part.instant = (struct environment_instant){.index = index};
         }
     }
@@ -266,7 +286,7 @@ static json_t *repositories_json(struct api_call *call, const struct pipeline *p
             add_counts(&scan, &tag.interval.digest,
                        json_array_get(tags, json_array_size(tags) - 1));
         } else if (wants_versions) {
-            add_state(call->txn, &part, &tag, &states,
+            add_state(call->txn, &part, is_present, &tag, &states,
                       json_array_get(tags, json_array_size(tags) - 1));
         }
     }
