@@ -63,17 +63,23 @@ static bool is_no_freeze(const void *, const struct hold *hold)
     return hold->kind != HOLD_FREEZE;
 }
 
+bool hold_is_among(const struct hold *hold, struct bytes ids)
+{
+    for (size_t at = 0; at < ids.size; at += PROMOTION_ID_SIZE) {
+        if (bytes_equal(bytes_slice(ids, at, at + PROMOTION_ID_SIZE), hold->id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_blocking(const void *data, const struct hold *hold)
 {
     const struct check *check = data;
 
-    for (size_t at = 0; at < check->lifted.size; at += PROMOTION_ID_SIZE) {
-        if (bytes_equal(bytes_slice(check->lifted, at, at + PROMOTION_ID_SIZE), hold->id)) {
-            return false;
-        }
-    }
-    return hold->kind != HOLD_FREEZE || !check->stage->overrides_freezes ||
-           count_people(check, hold) < check->stage->override.min;
+    return !hold_is_among(hold, check->lifted) &&
+           (hold->kind != HOLD_FREEZE || !check->stage->overrides_freezes ||
+            count_people(check, hold) < check->stage->override.min);
 }
 
 bool hold_find_blocking(struct catalog_txn *txn, const struct stage *stage,

@@ -21,6 +21,8 @@ struct stage;
 bool hold_find_blocking(struct catalog_txn *txn, const struct stage *stage,
                         const struct promotion *promotion, uint64_t now_ms, struct bytes lifted,
                         struct hold *out);
+/* Is the hold's id one of these concatenated ids? */
+bool hold_is_among(const struct hold *hold, struct bytes ids);
 
 /* Is this an outcome of hold_check()? Its id does not tell, since a gate may have the same one. */
 bool hold_is_outcome(const struct gate_outcome *outcome);

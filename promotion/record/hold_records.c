@@ -383,7 +383,7 @@ static bool is_in_repositories(const struct promotion *promotion, struct bytes g
     return false;
 }
 
-static bool is_in_scope(const struct hold *hold, const struct promotion *promotion)
+bool hold_has_in_scope(const struct hold *hold, const struct promotion *promotion)
 {
     return (hold->kind != HOLD_AUTOMATIC || promotion_is(promotion, KIND_AUTOMATIC)) &&
            (hold->pipeline.size == 0 || bytes_equal(hold->pipeline, promotion->pipeline)) &&
@@ -416,7 +416,7 @@ static bool stops(struct hold *hold, const struct search *search)
     struct search own = {search->txn, search->promotion, hold->repositories};
     bool is_stopped;
 
-    if (!is_in_scope(hold, search->promotion) || !has_content(hold, search)) {
+    if (!hold_has_in_scope(hold, search->promotion) || !has_content(hold, search)) {
         return false;
     }
     if (!hold->is_of_team || hold->kind != HOLD_QUARANTINE) {
@@ -466,7 +466,7 @@ size_t holds_find_freezes(struct catalog_txn *txn, const struct promotion *promo
     size_t n = 0;
 
     HOLD_FOR_EACH (hold, txn, now_ms) {
-        if (hold.kind == HOLD_FREEZE && is_in_scope(&hold, promotion) && n++ < max) {
+        if (hold.kind == HOLD_FREEZE && hold_has_in_scope(&hold, promotion) && n++ < max) {
             out[n - 1] = hold;
         }
     }

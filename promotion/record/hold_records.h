@@ -80,6 +80,8 @@ bool hold_covers(struct catalog_txn *txn, const struct hold *hold, const struct 
 /* A number that grows when quarantines with blocks_pull cover more platforms, although no hold has
  * changed: their indexes have arrived, or the cluster has reached LEVEL_8. */
 uint64_t holds_measure_platforms(struct catalog_txn *txn, uint64_t now_ms);
+/* Is the promotion, which need not be planned, in the hold's pipeline, stage and repositories? */
+bool hold_has_in_scope(const struct hold *hold, const struct promotion *promotion);
 /* Find the first hold that stops a planned promotion; false if there is none. out is borrowed. It
  * does not look at exemptions: see hold_find_blocking(). */
 bool hold_find(struct catalog_txn *txn, const struct promotion *promotion, uint64_t now_ms,

@@ -494,9 +494,9 @@ bool promotion_leads_to(struct catalog_txn *txn, struct bytes id, struct bytes p
     return bytes_equal(unpack_string(&in, NAME_MAX_SIZE), stage);
 }
 
-enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id, enum promotion_kind *out)
+/* Fills only the first fields of head, which borrow from the transaction. */
+static enum error read_head(struct catalog_txn *txn, struct bytes id, struct promotion *head)
 {
-    struct promotion head;
     struct unpacker in;
     struct bytes value;
 
@@ -505,7 +505,24 @@ enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id, enum pr
     }
     unpack_start(&in, value);
     (void)unpack_array(&in);
-    unpack_head(&in, &head);
+    unpack_head(&in, head);
+    return OK;
+}
+
+bool promotion_is_in_pipeline(struct catalog_txn *txn, struct bytes id, struct bytes pipeline)
+{
+    struct promotion head;
+
+    return read_head(txn, id, &head) == OK && bytes_equal(head.pipeline, pipeline);
+}
+
+enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id, enum promotion_kind *out)
+{
+    struct promotion head;
+
+    if (read_head(txn, id, &head) != OK) {
+        return ERROR_NOT_FOUND;
+    }
     for (*out = KIND_PROMOTE; !promotion_is(&head, *out);) {
         ++*out;
     }

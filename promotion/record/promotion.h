@@ -218,6 +218,8 @@ bool promotion_leads_to(struct catalog_txn *txn, struct bytes id, struct bytes p
                         struct bytes stage);
 /* Reads only the kind of a promotion, and copies nothing. May return ERROR_NOT_FOUND. */
 enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id, enum promotion_kind *out);
+/* Far cheaper than loading the promotion. False if it does not exist. */
+bool promotion_is_in_pipeline(struct catalog_txn *txn, struct bytes id, struct bytes pipeline);
 /* Store the record and update the list of open promotions. In apply. */
 void promotion_save(struct catalog_txn *txn, const struct promotion *promotion);
 /* Delete a promotion that has ended, and its revision. In apply. */

@@ -22,8 +22,6 @@
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/table.h"
 
-#include <string.h>
-
 constexpr unsigned LIST_MAX = 1000;
 /* Limits of one page: the promotions that are evaluated, and the bytes of those that are listed. */
 constexpr unsigned EXAMINED_MAX = 100;
@@ -110,15 +108,13 @@ static void add_order(struct lifting *lifting, const struct promotion *promotion
     }
 }
 
-/* False if all lifted holds are on other pipelines. That saves the evaluation. */
+/* False if the promotion is outside the scopes of all lifted holds. That saves its evaluation. */
 static bool may_concern(const struct lifting *lifting, const struct promotion *promotion)
 {
     struct hold hold;
 
     HOLD_FOR_EACH_PLANNED (hold, lifting->txn, lifting->now_ms) {
-        if ((hold.pipeline.size == 0 || bytes_equal(hold.pipeline, promotion->pipeline)) &&
-            memmem(lifting->lifted.data, lifting->lifted.size, hold.id.data, hold.id.size) !=
-                NULL) {
+        if (hold_is_among(&hold, lifting->lifted) && hold_has_in_scope(&hold, promotion)) {
             return true;
         }
     }

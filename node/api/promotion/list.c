@@ -91,11 +91,10 @@ static bool has_repository(const struct listing *listing, const struct promotion
             is_next_rollback(listing->txn, promotion, listing->resolved));
 }
 
-/* Check the filters that need no evaluation. */
+/* Check the filters that need no evaluation, except for the pipeline. */
 static bool is_wanted(const struct listing *listing, const struct promotion *promotion)
 {
-    return (listing->pipeline.size == 0 || bytes_equal(listing->pipeline, promotion->pipeline)) &&
-           (listing->stage.size == 0 || bytes_equal(listing->stage, promotion->to)) &&
+    return (listing->stage.size == 0 || bytes_equal(listing->stage, promotion->to)) &&
            promotion->created_ms >= listing->since_ms &&
            (listing->requester.size == 0 ||
             bytes_equal(listing->requester, promotion->requester)) &&
@@ -134,7 +133,9 @@ static json_t *promotion_json(const struct listing *listing, struct bytes id)
     struct promotion promotion;
     json_t *document = NULL;
 
-    if (promotion_load(listing->txn, id, &promotion) != OK) {
+    if ((listing->pipeline.size > 0 &&
+         !promotion_is_in_pipeline(listing->txn, id, listing->pipeline)) ||
+        promotion_load(listing->txn, id, &promotion) != OK) {
         return NULL;
     }
     if (is_wanted(listing, &promotion)) {
