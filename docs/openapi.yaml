@@ -1198,7 +1198,7 @@ paths:
       x-caisson-right: review
       parameters:
         - {name: retention, in: query, schema: {type: string}, description: Only tags that this rule removes}
-        - {name: without, in: query, schema: {type: string}, description: As if this rule were deleted}
+        - {name: without, in: query, schema: {type: string}, description: "In this rule's repositories, as if it were deleted"}
         - {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 10000}}
         - {name: last, in: query, schema: {type: string}, description: The value from the previous page}
       responses:
@@ -1206,6 +1206,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
     post:
       summary: Preview the tags that retention would remove with this rule
+      description: Covers the repositories of this rule and of the rule that it replaces.
       operationId: previewRetentionRule
       tags: [Retention]
       x-caisson-right: review
@@ -1249,7 +1250,7 @@ paths:
                       description: Null if the registry's state refuses the rule, for example because it has no such stage. A preview of that rule alone gives the reason.
                       required: [tags, remove]
                       properties:
-                        tags: {type: integer, description: The number of tags that all rules together would remove}
+                        tags: {type: integer, description: The number of tags that all rules together would remove from its repositories}
                         remove:
                           type: array
                           description: The first 10 of these tags

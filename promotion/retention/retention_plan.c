@@ -331,53 +331,67 @@ void retention_plan_repository(struct catalog_txn *txn, uint64_t now_ms, struct 
 
 /* --- all repositories ------------------------------------------------------------------------- */
 
-/* The fixed beginnings of the repository patterns of the rules that a walk applies. Comparing a
- * name with them costs far less than reading all rules for it. Borrowed from the rules. */
-struct beginnings {
-    struct bytes items[(RETENTION_RULES_MAX + 1) * KEEP_PATTERNS_MAX];
+/* The repository patterns of the rules that a walk applies. Matching a name with them costs far
+ * less than reading all rules for it. Borrowed from the rules. */
+struct patterns {
+    struct bytes globs[(RETENTION_RULES_MAX + 1) * KEEP_PATTERNS_MAX];
     size_t n;
+    struct bytes prefix; /* All names that they match begin with it. */
 };
 
-static void beginnings_add(struct beginnings *beginnings, const struct retention_rule *rule,
-                           struct bytes only)
+static void patterns_add(struct patterns *patterns, const struct retention_rule *rule)
 {
     struct bytes glob;
 
-    if (rule->keeps_all || (only.size > 0 && !bytes_equal(only, rule->name))) {
-        return;
-    }
     NAME_FOR_EACH (glob, rule->repositories) {
-        CHECK(beginnings->n < sizeof beginnings->items / sizeof *beginnings->items);
-        beginnings->items[beginnings->n++] = repository_glob_prefix(glob);
+        CHECK(patterns->n < sizeof patterns->globs / sizeof *patterns->globs);
+        if (patterns->n == 0) {
+            patterns->prefix = bytes_slice(repository_glob_prefix(glob), 0, NAME_MAX_SIZE);
+        }
+        while (!bytes_starts_with(glob, patterns->prefix)) {
+            patterns->prefix.size--;
+        }
+        patterns->globs[patterns->n++] = glob;
     }
 }
 
-/* The caller frees the result. */
-static struct beginnings *beginnings_read(struct catalog_txn *txn, struct bytes only,
-                                          const struct retention_rule *draft)
+/* The caller frees the result. A draft changes nothing outside its own repositories and those of
+ * the rule that it replaces. */
+static struct patterns *patterns_read(struct catalog_txn *txn, struct bytes only,
+                                      const struct retention_rule *draft)
 {
-    struct beginnings *beginnings = memory_alloc(sizeof *beginnings);
+    struct patterns *patterns = memory_alloc(sizeof *patterns);
     struct retention_rule rule;
 
-    beginnings->n = 0;
-    RETENTION_RULE_FOR_EACH (rule, txn) {
-        beginnings_add(beginnings, &rule, only);
-    }
+    patterns->n = 0;
     if (draft != NULL) {
-        beginnings_add(beginnings, draft, only);
+        patterns_add(patterns, draft);
+        if (catalog_retention_rule(txn, draft->name, &rule) == OK) {
+            patterns_add(patterns, &rule);
+        }
+        return patterns;
     }
-    return beginnings;
+    RETENTION_RULE_FOR_EACH (rule, txn) {
+        if (!rule.keeps_all && (only.size == 0 || bytes_equal(only, rule.name))) {
+            patterns_add(patterns, &rule);
+        }
+    }
+    return patterns;
 }
 
-/* Returns the first repository after last that has one of the beginnings, or an empty name. */
+/* Returns the first repository after last that matches one of the patterns, or an empty name. */
 static struct bytes find_concerned(struct catalog_txn *txn, struct bytes last,
-                                   const struct beginnings *beginnings)
+                                   const struct patterns *patterns)
 {
     struct bytes name;
 
-    REPOSITORY_FOR_EACH (name, txn, last) {
-        for (size_t i = 0; i < beginnings->n; i++) {
-            if (bytes_starts_with(name, beginnings->items[i])) {
+    if (patterns->n == 0) {
+        return BYTES_NONE;
+    }
+    RECORD_FOR_EACH (name, table_cursor_page(txn, TABLE_REPOSITORIES, patterns->prefix, last),
+                     repository_next) {
+        for (size_t i = 0; i < patterns->n; i++) {
+            if (repository_glob_match(patterns->globs[i], name)) {
                 return name;
             }
         }
@@ -386,10 +400,10 @@ static struct bytes find_concerned(struct catalog_txn *txn, struct bytes last,
 }
 
 static bool next_repository(struct catalog_txn *txn, struct retention_plan *plan,
-                            const struct beginnings *beginnings)
+                            const struct patterns *patterns)
 {
     struct bytes name =
-        find_concerned(txn, bytes_of(plan->repository, plan->repository_size), beginnings);
+        find_concerned(txn, bytes_of(plan->repository, plan->repository_size), patterns);
 
     plan->is_inside = name.size > 0;
     if (plan->is_inside) {
@@ -405,7 +419,7 @@ static bool next_repository(struct catalog_txn *txn, struct retention_plan *plan
 bool retention_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes only,
                          struct retention_plan *plan, plan_visit visit, void *data)
 {
-    struct beginnings *beginnings;
+    struct patterns *patterns;
     struct retention_scope *scope;
     bool is_found = false, is_paused = false;
     size_t n_judged = 0;
@@ -414,9 +428,9 @@ bool retention_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes 
         return false;
     }
     scope = memory_zero(sizeof *scope);
-    beginnings = beginnings_read(txn, only, plan->draft);
+    patterns = patterns_read(txn, only, plan->draft);
     while (!is_found && !is_paused && !is_over(plan) &&
-           (plan->is_inside || next_repository(txn, plan, beginnings))) {
+           (plan->is_inside || next_repository(txn, plan, patterns))) {
         struct bytes repository = bytes_of(plan->repository, plan->repository_size);
 
         scope->n = 0;
@@ -441,7 +455,7 @@ bool retention_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes 
         plan->is_inside = is_found;
         is_paused = ++n_judged == plan->repositories_max;
     }
-    free(beginnings);
+    free(patterns);
     free(scope);
     return is_found || is_paused;
 }

@@ -30,8 +30,10 @@ struct plan_name {
 /* A walk over all repositories, one rule of one repository at a time. Starts as zeros. */
 struct retention_plan {
     /* Set by the owner; each may be NULL. */
-    const atomic_bool *is_over;         /* Ends the walk early. */
-    const struct retention_rule *draft; /* As for keep_scope_read(). */
+    const atomic_bool *is_over; /* Ends the walk early. */
+    /* As for keep_scope_read(). retention_plan_next() then visits only the repositories that the
+     * draft or the rule of its name matches. */
+    const struct retention_rule *draft;
     /* Called after each tag that its rule cannot rank (keep_cannot_rank()), with visit's data. */
     void (*unranked_cb)(void *data, struct bytes tag, bool goes);
     /* retention_plan_next() skips a repository if this returns false. It gets visit's data. */

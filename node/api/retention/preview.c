@@ -25,6 +25,8 @@
 constexpr unsigned COUNTED_MAX = 1000000;
 /* The most examples of unranked tags that stay, and of those that are deleted. */
 constexpr unsigned EXAMPLES_MAX = 10;
+/* While a transaction is open, every write makes the file of the catalog grow. */
+constexpr unsigned PREVIEW_READ_MS = 20;
 
 /* --- size ------------------------------------------------------------------------------------- */
 
@@ -239,22 +241,16 @@ static void unranked_cb(void *data, struct bytes tag, bool goes)
     }
 }
 
-bool preview_covers(const struct exchange *viewer, struct catalog_txn *txn, struct bytes repository)
-{
-    struct access_view view;
-
-    if (viewer == NULL) {
-        return true;
-    }
-    exchange_view_access(viewer, txn, &view);
-    return owner_may_read(&view, repository);
-}
-
 static bool covers_cb(void *data, struct bytes repository)
 {
     const struct search *search = data;
+    struct access_view view;
 
-    return preview_covers(search->preview->viewer, search->txn, repository);
+    if (search->preview->viewer == NULL) {
+        return true;
+    }
+    exchange_view_access(search->preview->viewer, search->txn, &view);
+    return owner_may_read(&view, repository);
 }
 
 void preview_run(struct catalog *catalog, struct preview *preview)

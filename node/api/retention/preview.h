@@ -11,20 +11,20 @@
 
 /* Each page ranks the tags of its repositories again, so pages are long. */
 constexpr unsigned PREVIEW_ROWS_MAX = 10000;
-/* While a transaction is open, every write makes the file of the catalog grow. */
-constexpr unsigned PREVIEW_READ_MS = 20;
 
 struct catalog;
-struct catalog_txn;
 struct exchange;
 
 struct preview {
     /* Set by the owner, who keeps what they borrow. */
-    const struct exchange *viewer; /* See preview_covers(). */
+    /* Only the repositories on which its caller has audit or admin are covered. NULL: all. */
+    const struct exchange *viewer;
     uint64_t now_ms;
-    struct bytes only;                  /* Name of the only rule to apply; empty: all rules. */
-    const struct retention_rule *draft; /* A rule to take as if it had been put; may be NULL. */
-    struct list_position after;         /* Its number: of a rule, as for retention_plan_seek(). */
+    struct bytes only; /* Name of the only rule to apply; empty: all rules. */
+    /* A rule to take as if it had been put; may be NULL. Only its repositories, and those of the
+     * rule that it replaces, are then covered. */
+    const struct retention_rule *draft;
+    struct list_position after; /* Its number: of a rule, as for retention_plan_seek(). */
     uint64_t rows_max;
     /* Results; preview_release() frees them. */
     json_t *rows; /* [{"repository", "tag", "retention", "is_unranked"}] */
@@ -43,10 +43,5 @@ struct preview {
  * so later rules and repositories may be judged in newer states of the catalog. */
 void preview_run(struct catalog *catalog, struct preview *preview);
 void preview_release(struct preview *preview);
-
-/* Previews cover only the repositories on which the caller of this exchange has audit or admin.
- * NULL: all. */
-bool preview_covers(const struct exchange *viewer, struct catalog_txn *txn,
-                    struct bytes repository);
 
 #endif

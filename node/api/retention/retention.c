@@ -11,7 +11,6 @@
 #include "node/api/read.h"
 #include "node/api/remotes/settings.h"
 #include "node/api/retention/preview.h"
-#include "node/api/retention/preview_batch.h"
 #include "node/api/retention/rule_body.h"
 #include "node/api/setting.h"
 #include "node/content/upkeep/retention_job.h"
@@ -337,6 +336,8 @@ static enum error draft_read(struct api_call *call)
 
 /* --- what each of many drafts would remove ---------------------------------------------------- */
 
+constexpr unsigned BATCH_ROWS = 10; /* Tags that are listed for each draft. */
+
 struct batching {
     struct rule_body bodies[RETENTION_RULES_MAX];
     const struct retention_rule *drafts[RETENTION_RULES_MAX]; /* NULL: it is refused. */
@@ -394,12 +395,30 @@ static enum error batch_read(struct api_call *call)
     return error;
 }
 
+static json_t *draft_json(struct exchange *exchange, const struct retention_rule *draft,
+                          uint64_t now_ms)
+{
+    struct preview preview = {
+        .viewer = exchange, .now_ms = now_ms, .draft = draft, .rows_max = BATCH_ROWS};
+    json_t *result;
+
+    preview_run(exchange_worker(exchange)->catalog, &preview);
+    result = json_pack("{s:I, s:O}", "tags", (json_int_t)preview.tags, "remove", preview.rows);
+    preview_release(&preview);
+    return result;
+}
+
 static void batch_run(struct exchange *exchange)
 {
     struct batching *batching = api_call_of(exchange)->state;
-    json_t *list = preview_batch_run(exchange_worker(exchange)->catalog, exchange, batching->drafts,
-                                     batching->n, batching->now_ms);
+    json_t *list = json_array();
 
+    for (size_t i = 0; i < batching->n; i++) {
+        const struct retention_rule *draft = batching->drafts[i];
+
+        json_array_append_new(list, draft != NULL ? draft_json(exchange, draft, batching->now_ms)
+                                                  : json_null());
+    }
     response_write_json(exchange, json_pack("{s:o}", "previews", list), &batching->answer);
 }
 
