@@ -17,6 +17,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
@@ -48,7 +49,7 @@ enum error removal_result_read(struct bytes body, struct removal_result *out)
 struct removal {
     const struct command_context *context;
     struct bytes repository;
-    size_t work, passed;
+    size_t work, work_max, passed;
     struct removal_result result;
 };
 
@@ -85,8 +86,8 @@ static void remove_manifests(struct removal *removal)
     const struct digest *digest = &removal->result.next;
     size_t n_references = 0;
 
-    while (removal->work < REMOVAL_WORK_MAX && find_unreferred(removal, &n_references)) {
-        size_t left = REMOVAL_WORK_MAX - removal->work;
+    while (removal->work < removal->work_max && find_unreferred(removal, &n_references)) {
+        size_t left = removal->work_max - removal->work;
         size_t n_tags = catalog_count_tags(context->txn, removal->repository, digest, left);
 
         deleted_keep(context, removal->repository, digest);
@@ -107,7 +108,7 @@ static void remove_links(struct removal *removal)
     struct catalog_txn *txn = removal->context->txn;
     struct table_key key;
 
-    while (removal->work++ < REMOVAL_WORK_MAX &&
+    while (removal->work++ < removal->work_max &&
            table_first_key(repository_rows(txn, TABLE_LINKS, removal->repository), &key)) {
         struct bytes rest = table_key_view(&key);
         struct digest digest;
@@ -123,7 +124,10 @@ static void remove_links(struct removal *removal)
 void apply_repository_delete(const struct command_context *context, struct unpacker *body,
                              struct outcome *outcome)
 {
-    struct removal removal = {.context = context};
+    struct removal removal = {.context = context,
+                              .work_max = catalog_level(context->txn) < LEVEL_12
+                                              ? REMOVAL_WORK_LEVEL_11_MAX
+                                              : REMOVAL_WORK_MAX};
     struct catalog_txn *txn = context->txn;
     struct table_key key;
 

@@ -14,7 +14,8 @@ struct command_id;
 
 /* What one command removes at most, unless a single image has more parts: tags, manifests, their
  * references and blobs count alike. */
-constexpr unsigned REMOVAL_WORK_MAX = 1000;
+constexpr unsigned REMOVAL_WORK_MAX = 250;
+constexpr unsigned REMOVAL_WORK_LEVEL_11_MAX = 1000;
 
 struct removal_result {
     uint64_t tags, manifests; /* Removed by this command. */

@@ -7,6 +7,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/repositories/removal.h"
 #include "tests/lib/catalog_fixture.h"
@@ -111,29 +112,35 @@ static void test_removal__goes_in_parts_that_leave_images_whole_and_can_be_undon
     fixture_end(&fixture);
 }
 
-static void test_removal__an_image_with_many_tags_takes_several_commands(void **)
+static void remove_many_tags(unsigned level, unsigned n)
 {
-    static char names[REMOVAL_WORK_MAX][8];
-    static struct bytes tags[REMOVAL_WORK_MAX];
+    static char names[REMOVAL_WORK_LEVEL_11_MAX][12];
+    static struct bytes tags[REMOVAL_WORK_LEVEL_11_MAX];
     struct manifest_put put = fixture_put_of("dev/web", "one");
     struct removal_result result = {.is_done = false};
     struct catalog_fixture fixture;
 
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_7);
+    fixture_set_level(&fixture, level);
     (void)fixture_image(&fixture, "dev/web", "one", "first");
-    for (unsigned i = 0; i < REMOVAL_WORK_MAX; i++) {
+    for (unsigned i = 0; i < n; i++) {
         snprintf(names[i], sizeof names[i], "%u", i);
         tags[i] = text_of(names[i]);
     }
     put.tags = tags;
-    put.n_tags = REMOVAL_WORK_MAX;
+    put.n_tags = n;
     assert_int_equal(fixture_put(&fixture, &put), OK);
     assert_int_equal(remove_part(&fixture, &result), OK);
-    assert_true(result.tags == REMOVAL_WORK_MAX && result.manifests == 0 && !result.is_done);
+    assert_true(result.tags == n && result.manifests == 0 && !result.is_done);
     assert_int_equal(remove_part(&fixture, &result), OK);
     assert_true(result.tags == 1 && result.manifests == 1 && result.is_done);
     fixture_end(&fixture);
+}
+
+static void test_removal__an_image_with_many_tags_takes_several_commands(void **)
+{
+    remove_many_tags(LEVEL_11, REMOVAL_WORK_LEVEL_11_MAX);
+    remove_many_tags(LEVEL_12, REMOVAL_WORK_MAX);
 }
 
 static void test_removal__needs_its_level_and_a_repository_that_may_change(void **)
