@@ -26,7 +26,14 @@ struct wait_line;
  * after a 429. */
 constexpr unsigned WAIT_MS = 20000;
 
-enum wait_pool { WAIT_BODIES, WAIT_ANSWERS, WAIT_LONG_READS, WAIT_BLOBS, WAIT_POOLS };
+enum wait_pool {
+    WAIT_BODIES,
+    WAIT_ANSWERS,
+    WAIT_LONG_READS,
+    WAIT_BLOBS,
+    WAIT_BUCKET_TESTS,
+    WAIT_POOLS
+};
 
 struct wait_limit {
     enum wait_pool pool;

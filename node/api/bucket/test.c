@@ -11,15 +11,23 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
+#include "node/http/waits.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
+
+/* A test hashes and sends up to 70 MiB on a loop that also serves pulls. */
+constexpr unsigned RUNNING_MAX = 2;
+
+static atomic_uint n_running;
 
 struct test_state {
     struct bucket_settings settings;
     bool is_in_force; /* They are the cluster's settings. */
+    bool is_running;  /* It counts in n_running. */
 };
 
 /* Fills the lists of the answer. */
@@ -153,14 +161,52 @@ static enum error test_prepare(struct api_call *call)
     return error;
 }
 
-static void test_start(struct api_call *call)
+static bool take_room(struct exchange *exchange, size_t, size_t)
 {
+    struct test_state *state = api_call_of(exchange)->state;
+
+    state->is_running = atomic_fetch_add(&n_running, 1) < RUNNING_MAX;
+    if (!state->is_running) {
+        atomic_fetch_sub(&n_running, 1);
+    }
+    return state->is_running;
+}
+
+static void test_release(void *data)
+{
+    const struct test_state *state = data;
+
+    if (state->is_running) {
+        atomic_fetch_sub(&n_running, 1);
+    }
+}
+
+static void refuse(struct exchange *exchange)
+{
+    exchange_fail_as(exchange, 429, "TOOMANYREQUESTS", NULL,
+                     "other tests of the bucket are still running on this node; try again later");
+}
+
+static void test_run(struct exchange *exchange)
+{
+    struct api_call *call = api_call_of(exchange);
     const struct test_state *state = call->state;
 
-    exchange_hold(call->exchange);
+    exchange_hold(exchange);
     trial_start(call->worker, &state->settings.record,
                 state->is_in_force ? TRIAL_TEST : TRIAL_QUICK_TEST,
-                state->is_in_force ? tested_own_cb : tested_new_cb, call->exchange);
+                state->is_in_force ? tested_own_cb : tested_new_cb, exchange);
+}
+
+static void test_start(struct api_call *call)
+{
+    static const struct wait_limit limit = {WAIT_BUCKET_TESTS, take_room, refuse};
+
+    if (!exchange_is_in_line(call->exchange, &limit) && take_room(call->exchange, 1, 0)) {
+        test_run(call->exchange);
+    } else {
+        exchange_wait_for_room(call->exchange, &limit, 1, false, test_run);
+    }
 }
 
 static void test_at_node(struct exchange *exchange)
@@ -175,6 +221,7 @@ static void test_at_node(struct exchange *exchange)
 
 static const struct api_operation test = {.body = API_BODY_OPTIONAL,
                                           .state_size = sizeof(struct test_state),
+                                          .state_release = test_release,
                                           .view = test_prepare,
                                           .then = test_start};
 

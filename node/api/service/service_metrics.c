@@ -83,7 +83,8 @@ static void line_metrics(struct buffer *out)
     static const char *const names[WAIT_POOLS] = {[WAIT_BODIES] = "bodies",
                                                   [WAIT_ANSWERS] = "responses",
                                                   [WAIT_LONG_READS] = "long_reads",
-                                                  [WAIT_BLOBS] = "blobs"};
+                                                  [WAIT_BLOBS] = "blobs",
+                                                  [WAIT_BUCKET_TESTS] = "bucket_tests"};
 
     buffer_append_string(out, "# HELP " IN_LINE " Requests that wait because a limit is reached.\n"
                               "# TYPE " IN_LINE " gauge\n");

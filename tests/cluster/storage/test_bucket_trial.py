@@ -1,7 +1,9 @@
 """`caisson bucket test`: what it finds, and that the manual's permissions and server-side encryption work."""
+import concurrent.futures
 import json
 import os
 import re
+import threading
 
 import pytest
 
@@ -34,6 +36,24 @@ def _node(bucket, fresh_cluster):
     node = fresh_cluster(nodes=1, extra=bucket.node_keys)
     bucket.give_to(node)
     return node
+
+
+def test_many_tests_take_turns(bucket, node):
+    go_on, started = threading.Event(), set()
+
+    def hold_back(request):
+        if "/blobs/test/" in request.key and request.method == "PUT" and not go_on.is_set():
+            started.add(request.key)
+            go_on.wait(20)
+
+    bucket.proxy.rule = hold_back
+    with concurrent.futures.ThreadPoolExecutor(5) as pool:
+        tests = [pool.submit(quick_test, node) for _ in range(5)]
+        caisson.wait_until(lambda: len(started) == 2 and b'limit="bucket_tests"} 3' in node.call(1, "/metrics").body,
+                           10, "two tests run, and three wait")
+        go_on.set()
+        assert [one.result()["error"] for one in tests] == [None] * 5
+    assert quick_test(node)["error"] is None
 
 
 def test_it_fails_on_each_request_that_does_not_work_and_cleans_up(bucket, node):
