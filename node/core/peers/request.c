@@ -40,8 +40,6 @@ constexpr long PEER_BUFFER = 128 * 1024;
 constexpr long PEER_IDLE_CONN_SEC = 20;
 constexpr long PEER_LIFE_CONN_SEC = 300;
 constexpr size_t CONNECTING_MAX = 32; /* For each member. */
-/* For one account's questions to a member, which soon find a free connection anyway. */
-constexpr size_t CONNECTING_QUICK_MAX = 2;
 
 /* --- libcurl's callbacks --------------------------------------------------------------------- */
 
@@ -327,11 +325,12 @@ static uint64_t asker_of(const struct peer_request *request)
 static bool may_connect(const struct peer_request *request)
 {
     struct peers *peers = request->peers;
-    size_t n_own = shares_held(&peers->connecting, asker_of(request));
 
-    return n_own == 0 || peers_is_down(peers, request->member) ||
-           (request->is_quick ? n_own < CONNECTING_QUICK_MAX
-                              : shares_held(&peers->connecting, request->member) < CONNECTING_MAX);
+    /* An account's further questions soon find a free connection anyway. */
+    return shares_held(&peers->connecting, asker_of(request)) == 0 ||
+           peers_is_down(peers, request->member) ||
+           (!request->is_quick &&
+            shares_held(&peers->connecting, request->member) < CONNECTING_MAX);
 }
 
 static bool has_room(const struct peer_request *request)
