@@ -26,6 +26,20 @@ void attachment_tag(const struct digest *subject, size_t number, char name[ATTAC
              hex, suffixes[number]);
 }
 
+bool attachment_has_tags(struct catalog_txn *txn, struct bytes repository,
+                         const struct digest *subject)
+{
+    char first[ATTACHMENT_TAG_SIZE]; /* The others begin with it. */
+    struct tag_record record;
+    struct bytes tag;
+
+    attachment_tag(subject, 0, first);
+    TAG_RECORD_FOR_EACH_UNDER (tag, record, txn, repository, bytes_of_string(first)) {
+        return true;
+    }
+    return false;
+}
+
 bool attachment_is_receipt(struct catalog_txn *txn, struct bytes repository, struct bytes tag)
 {
     struct manifest_record manifest;

@@ -20,6 +20,9 @@ constexpr int ATTACHMENT_TAG_SIZE = DIGEST_HEX_MAX + 16;
 /* The tags for a digest, by number: "sha256-<hex>" (an index of referrers), then with ".att",
  * ".sbom" and ".sig". */
 void attachment_tag(const struct digest *subject, size_t number, char name[ATTACHMENT_TAG_SIZE]);
+/* False if the repository has none of these tags, as for most images. It takes one lookup. */
+bool attachment_has_tags(struct catalog_txn *txn, struct bytes repository,
+                         const struct digest *subject);
 
 /* The artifact type of the receipts of a stage, by which other sites know them. */
 #define ATTACHMENT_RECEIPT_TYPE "application/vnd.caisson.stage-receipt.v1"

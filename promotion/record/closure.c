@@ -204,9 +204,11 @@ void closure_add_tag(struct closure *closure, const char *name, const struct dig
 static bool add_attachments(struct search *search, const struct digest *subject)
 {
     char name[ATTACHMENT_TAG_SIZE];
-    size_t i;
 
-    for (i = 0; i < ATTACHMENT_TAGS; i++) {
+    if (!attachment_has_tags(search->txn, search->repository, subject)) {
+        return true;
+    }
+    for (size_t i = 0; i < ATTACHMENT_TAGS; i++) {
         struct tag_record record;
 
         attachment_tag(subject, i, name);

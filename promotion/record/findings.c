@@ -60,17 +60,6 @@ static bool add_once(struct findings *out, const struct digest *evidence)
     return findings_are_of(out, evidence) || add_attached(out, evidence);
 }
 
-static bool has_tag_under(struct catalog_txn *txn, struct bytes repository, const char *prefix)
-{
-    struct tag_record record;
-    struct bytes tag;
-
-    TAG_RECORD_FOR_EACH_UNDER (tag, record, txn, repository, bytes_of_string(prefix)) {
-        return true;
-    }
-    return false;
-}
-
 /* The first tag names an index of referrers, the others name evidence. */
 static void add_tagged(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *subject, struct findings *out)
@@ -80,9 +69,7 @@ static void add_tagged(struct catalog_txn *txn, struct bytes repository,
     struct reference ref;
     struct tag_record tag;
 
-    /* Most images have none of the tags, which all begin with the first. */
-    attachment_tag(subject, 0, name);
-    if (!has_tag_under(txn, repository, name)) {
+    if (!attachment_has_tags(txn, repository, subject)) {
         return;
     }
     for (size_t i = 0; i < ATTACHMENT_TAGS; i++) {
