@@ -366,7 +366,7 @@ def promotions():
         Story(Step("createCandidate", {"pipeline": "team0", "name": "trial{n}",
                                        "items": [{"repo": SERVICE, "digest": "{digest}"}]})),
         Story(Step("createStatus", {"digest": "{digest}", "context": "e2e", "state": "success"})),
-        Story(Step("createFreeze", {"repositories": "prod/**", "reason": "x"}, keep=member("id")),
+        Story(Step("createFreeze", {"repositories": "prod/**", "reason": "{n}"}, keep=member("id")),
               Step("listHoldPromotions"), Step("liftHold")),
         Story(Step("createQuarantine", {"digest": "{digest}", "mode": "block-promotion", "reason": "x"},
                    keep=member("id")), Step("liftHold", note="of a quarantine"))]

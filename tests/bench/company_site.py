@@ -16,6 +16,7 @@ import tempfile
 import time
 import urllib.parse
 
+import buckets
 import caisson
 import company_fill
 import gatekeeper
@@ -26,7 +27,7 @@ from caisson import digest_of
 from company_fill import API, APPROVER, PASSWORD, SCANNER, USER, Many, grant, manifest
 
 SERVICE = "dev/team0/svc0"
-LOOPBACK = "".join(f"{kind}_networks: [127.0.0.0/8]\n" for kind in ("webhook", "remote", "access"))
+LOOPBACK = "".join(f"{kind}_networks: [127.0.0.0/8]\n" for kind in ("webhook", "remote", "access", "bucket"))
 LOGGING = "log_level: debug\nlog_format: json\n"  # Each turn over 5 ms is then logged.
 CLI_FILE = "linux-amd64"
 MANUAL_FILE = "search_index.json"
@@ -118,7 +119,7 @@ class Site:
     """All requests go to the leader. enter() keeps a context open for as long as the site is used."""
 
     def __init__(self, data, size, enter, logging=LOGGING):
-        self.size, self.signer = size, company_fill.Signer()
+        self.size, self.signer, self.enter = size, company_fill.Signer(), enter
         self.started = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0).isoformat()
         self.place = pathlib.Path(enter(tempfile.TemporaryDirectory(prefix="caisson-bench.")))
         self.receiver, self.hub = enter(company_fill.receiver()), enter(upstream.Upstream())
@@ -127,11 +128,13 @@ class Site:
         self.issuer = enter(contextlib.closing(tokens.Issuer([tokens.Key(self.place, "key")])))
         (self.place / "secrets").mkdir()
         (self.place / "secrets" / "hook").write_text("whsec_" + base64.b64encode(gatekeeper.SECRET).decode())
+        (self.place / "bucket-key").touch(0o600)
+        (self.place / "bucket-key").write_text(f"{buckets.KEY}:{buckets.SECRET}\n")
         (self.place / f"caisson-{CLI_FILE}").write_bytes(bytes(size.images * 100))  # 10 MB at full size.
         (self.place / MANUAL_FILE).write_bytes(bytes(size.images * 20))  # Like the largest file of the site.
         self.cluster = enter(contextlib.closing(Copy(data, (
             f"{LOOPBACK}{logging}webhook_secrets: {self.place}/secrets\ncli_dir: {self.place}\n"
-            f"manual_dir: {self.place}\n"))))
+            f"manual_dir: {self.place}\nbucket_credentials: {self.place}/bucket-key\n"))))
         self.node = self.cluster.leader()
         self.port = self.cluster.base_port + self.node
         self.operations = operations_of(self.call("/api/v1/openapi.json").json())

@@ -57,7 +57,7 @@ class Link:
 
 class Flood:
     """scripts: for each connection, the requests that it sends in turn. `statuses` counts the answers to the last
-    request of the scripts, including those that have only begun. `successes` has one such answer below 300 for each
+    request of the scripts, including those that have only begun. `successes` has one such answer below 400 for each
     script that got any, by its number, and if possible with a body."""
 
     def __init__(self, port, scripts):
@@ -68,7 +68,7 @@ class Flood:
         if link.place == len(self.scripts[link.number]) - 1:
             self.statuses[status] += 1
             kept = self.successes.get(link.number)
-            if status != "cut" and status < 300 and link.left in (0, None) and (kept is None or not kept.body):
+            if status != "cut" and status < 400 and link.left in (0, None) and (kept is None or not kept.body):
                 self.successes[link.number] = link.answer()
 
     def _open(self, number, place):

@@ -17,6 +17,7 @@ from collections.abc import Callable
 import caisson
 import company_calls
 import company_fill
+import fair_services
 from company_calls import Apply, Step, Story, Until
 from company_fill import API
 from company_pulls import Pulls, p99
@@ -33,9 +34,12 @@ SIZE = company_fill.Size(teams=10, services=20, builds=5, scanned=3, again=7, ot
 CALM_CORES, CALM_SECONDS, SETTLE_SECONDS = 0.5, 0.05, 3
 # What these leave behind would block or slow the stories after them, so the nodes are then replaced by a new copy.
 SPOILING = {"createFreeze", "createQuarantine", "createCandidate", "createDrill", "createProof", "createJoinToken",
-            "rotateSigningKey", "replaceCa", "startScrub", "transferLeader", "a large image", "postScansNext"}
+            "rotateSigningKey", "replaceCa", "startScrub", "transferLeader", "a large image", "postScansNext",
+            "takeBucketOver", "deleteBucket", "testDirectory"}
 # After a flood of these, the later steps of their story would be refused, so they get a run of their own.
 APART = {"createProof", "postScansNext"}
+# A cluster takes only one of these at a time, however they are sent.
+ONE_AT_A_TIME = {"takeBucketOver", "replaceCa", "forgetFormerCas", "transferLeader"}
 
 NUMBERS = itertools.count(1)
 
@@ -98,7 +102,7 @@ def plan(operations, pattern):
     preview = Story(Step("postConfig", lambda site, _: {"settings": {"pipelines": [
         company_fill.pipeline(f"team{i}", approvals=2) for i in range(site.size.teams)]}}, note="as a preview"))
     extra = [*release_stories(), large_image_story(), preview]
-    usual = [*company_calls.stories(operations),
+    usual = [*company_calls.stories(operations), *fair_services.stories(),
              *(Story(Step(one), token="x") for one in company_calls.EXCUSED), company_calls.handover()]
     chosen, seen = {}, {"postConfig"}
     for story in usual:
@@ -161,7 +165,7 @@ class Trial:
         begun = time.time()
         flood.run(seconds, drains=not seconds or any(method != "GET" for method, _ in requests[id(scripts[0])]))
         self.windows.append((step.name + how, flood.statuses, begun, time.time()))
-        self.refused += [step] * proves_little(flood.statuses)
+        self.refused += [step] * (step.operation not in ONE_AT_A_TIME and proves_little(flood.statuses))
         return flood.successes
 
     def _names(self, story):
@@ -224,6 +228,8 @@ class Trial:
             script = [(one, names) for one in story.measured[place:] + story.measured[:place]]
             self._flood(step, IN_TURN, [script] * CONNECTIONS, self.seconds)
             left.remove(step)
+        for step in story.measured:  # The flood has ended at any of them, and the last ones clean up.
+            step.prepare(self.site, names)()
 
     def run(self, story, flooded, how):
         """Returns whether the nodes can be used for another story, and the entries of the plan that should follow."""
@@ -231,7 +237,7 @@ class Trial:
         try:
             {"": self._repeated, FOR_MANY: self._for_many, IN_TURN: self._in_turn}[how](story, left)
         except (AssertionError, AttributeError, OSError, LookupError, ValueError) as error:
-            why = f"not sent: {type(error).__name__}: {error}"[:120]
+            why = f"not sent: {type(error).__name__}: {str(error)[-300:]}"
             self.windows += [(step.name + how, why, 0, 0) for step in left]
         has_copies = (any("{n}" in str(name) for name in story.names.values()) or
                       any(not isinstance(step, Step) or step.keep for step in story.steps))
