@@ -142,6 +142,10 @@ bool exchange_is_in_line(const struct exchange *exchange, const struct wait_limi
 static void refuse(struct exchange *exchange, const struct wait_limit *limit)
 {
     buffer_clear(&exchange->headers);
+    if (exchange->connection->listener->is_closing) {
+        exchange_fail_later(exchange, 0, &(struct reason){"this node is stopping"});
+        return;
+    }
     exchange_set_header(exchange, "Retry-After", "1");
     limit->refuse(exchange);
 }

@@ -1,6 +1,7 @@
 """Reads whose time grows with the registry run on background threads."""
 import concurrent.futures
 import contextlib
+import select
 import signal
 import socket
 import struct
@@ -195,3 +196,20 @@ def test_a_view_that_needs_the_nodes_address_survives_the_loss_of_its_connection
         failpoints.write_text("")
     cluster.signal(1, signal.SIGTERM)  # The stop waits for the view.
     assert cluster.wait_exit(1) == 0
+
+
+@pytest.mark.long
+def test_a_stopping_node_tells_the_requests_in_line_that_it_stops(failpoints, fresh_cluster):
+    cluster = fresh_cluster(nodes=1)
+    with contextlib.ExitStack() as clients:
+        clients.callback(failpoints.write_text, "")
+        failpoints.write_text("api.long_view errors\n")
+        flood = [clients.enter_context(Client(cluster, 1)) for _ in range(257)]
+        for client in flood:
+            client.head("GET", "/api/v1/usage", True)
+        caisson.wait_until(lambda: 'caisson_http_waiting_requests{limit="long_reads"} 1' in
+                           cluster.call(1, "/metrics").body.decode(), 15, "one request waits in line")
+        cluster.signal(1, signal.SIGTERM)
+        (refused,), _, _ = select.select([client.sock for client in flood], [], [], 15)
+        answer = next(client for client in flood if client.sock is refused).answer("GET")
+        assert answer.status == 503 and b"this node is stopping" in answer.body
