@@ -1220,7 +1220,7 @@ paths:
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/retention-preview/batch:
     post:
-      summary: Preview many retention rules, each as if it alone had been put
+      summary: Preview changes of many retention rules
       operationId: previewRetentionRules
       tags: [Retention]
       x-caisson-right: review
@@ -1232,10 +1232,12 @@ paths:
               type: object
               required: [retention]
               properties:
-                retention: {type: array, minItems: 1, maxItems: 500, items: {$ref: '#/components/schemas/RetentionPut'}}
+                retention: {type: array, maxItems: 500, items: {$ref: '#/components/schemas/RetentionPut'}}
+                deleted: {type: array, maxItems: 500, items: {type: string}, description: The names of rules to delete}
+                together: {type: boolean, default: false, description: 'Whether all these changes are made, or each one alone'}
       responses:
         '200':
-          description: One preview for each rule, in the order of the request
+          description: One preview for each rule, in the order of the request, with the deleted ones last
           content:
             application/json:
               schema:

@@ -63,48 +63,58 @@ static json_t *draft_of(const json_t *settings, const json_t *change)
     return rule;
 }
 
-/* The previews of the plan's retention rules in their order, which the caller owns. NULL if the
- * server gives none. */
+static bool deletes_rule(const json_t *change)
+{
+    return is(change, "retention", "remove");
+}
+
+/* The previews of the changes, which the caller owns: what goes once all of them are made. NULL if
+ * the server gives none. */
 static json_t *preview_rules(const struct cli_client *client, const json_t *settings,
-                             const json_t *plan)
+                             const json_t *changes)
 {
     struct cli_call call = {
         .method = "POST", .path = "/api/v1/retention-preview/batch", .timeout_ms = SEARCH_MS};
-    json_t *drafts = json_array(), *previews = NULL, *change;
+    json_t *drafts = json_array(), *deleted = json_array(), *previews = NULL, *change;
     struct cli_reply reply;
     size_t i;
 
-    json_array_foreach(json_object_get(plan, "changes"), i, change)
+    json_array_foreach(changes, i, change)
     {
-        if (puts_rule(change)) {
+        if (deletes_rule(change)) {
+            json_array_append(deleted, json_object_get(change, "name"));
+        } else {
             json_t *draft = draft_of(settings, change);
 
             json_array_append_new(drafts, draft != NULL ? draft : json_null());
         }
     }
-    if (json_array_size(drafts) > 0) {
-        call.body = json_pack("{s:O}", "retention", drafts);
-        if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
-            previews = json_incref(json_object_get(reply.body, "previews"));
-        }
-        cli_reply_release(&reply);
+    call.body =
+        json_pack("{s:o, s:o, s:b}", "retention", drafts, "deleted", deleted, "together", 1);
+    if (cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
+        previews = json_incref(json_object_get(reply.body, "previews"));
     }
-    json_decref(drafts);
+    cli_reply_release(&reply);
     return previews;
 }
 
 static json_t *preview_rule(const struct cli_client *client, const json_t *settings,
                             const json_t *change, json_t *sentences)
 {
-    const struct cli_call call = {.method = "POST",
-                                  .path = "/api/v1/retention-preview",
-                                  .body = draft_of(settings, change),
-                                  .timeout_ms = SEARCH_MS,
-                                  .most = TAGS_SHOWN};
+    const char *name = cli_text(change, "name");
+    const bool is_put = puts_rule(change);
+    const struct cli_call call = {
+        .method = is_put ? "POST" : "GET",
+        .path = is_put ? "/api/v1/retention-preview"
+                       : CLI_PATH("/api/v1/retention-preview?without=%s", name),
+        .body = is_put ? draft_of(settings, change) : NULL,
+        .timeout_ms = SEARCH_MS,
+        .most = TAGS_SHOWN};
 
-    return preview(client, &call,
-                   CLI_PATH("what the retention rule %s removes", cli_text(change, "name")),
-                   sentences);
+    return preview(
+        client, &call,
+        CLI_PATH("what %sthe retention rule %s removes", is_put ? "" : "the end of ", name),
+        sentences);
 }
 
 /* known: the rule's part of preview_rules(). Without one, a request for this rule alone gets the
@@ -133,9 +143,10 @@ static bool removes_tags(const struct cli_client *client, const json_t *settings
     }
     if (n > 0) {
         json_array_append_new(
-            sentences, json_sprintf("with the retention rule %s, %lld tag%s will be removed: %s%s",
-                                    name, (long long)n, cli_plural(n), buffer_string(&text),
-                                    n > TAGS_SHOWN ? ", ..." : ""));
+            sentences,
+            json_sprintf("%s the retention rule %s, %lld tag%s will be removed: %s%s",
+                         puts_rule(change) ? "with" : "without", name, (long long)n, cli_plural(n),
+                         buffer_string(&text), n > TAGS_SHOWN ? ", ..." : ""));
     }
     buffer_release(&text);
     json_decref(answer);
@@ -145,19 +156,27 @@ static bool removes_tags(const struct cli_client *client, const json_t *settings
 bool config_effects_on_tags(const struct cli_client *client, const json_t *settings,
                             const json_t *plan, json_t *sentences)
 {
-    json_t *previews = preview_rules(client, settings, plan), *change;
+    json_t *changes = json_array(), *previews, *change;
     bool destroys = false;
-    size_t i, n_rules = 0;
+    size_t i, n_put = 0;
 
+    /* The previews of deleted rules come last. */
     json_array_foreach(json_object_get(plan, "changes"), i, change)
     {
         if (puts_rule(change)) {
-            json_t *known = json_array_get(previews, n_rules++);
-
-            destroys = removes_tags(client, settings, change, known, sentences) || destroys;
+            json_array_insert(changes, n_put++, change);
+        } else if (deletes_rule(change)) {
+            json_array_append(changes, change);
         }
     }
+    previews = json_array_size(changes) > 0 ? preview_rules(client, settings, changes) : NULL;
+    json_array_foreach(changes, i, change)
+    {
+        destroys = removes_tags(client, settings, change, json_array_get(previews, i), sentences) ||
+                   destroys;
+    }
     json_decref(previews);
+    json_decref(changes);
     return destroys;
 }
 

@@ -310,7 +310,8 @@ void retention_plan_repository(struct catalog_txn *txn, uint64_t now_ms, struct 
 {
     struct retention_scope *scope = memory_alloc(sizeof *scope);
 
-    keep_scope_read(txn, plan->new_name.size > 0 ? plan->new_name : repository, plan->draft, scope);
+    keep_scope_read(txn, plan->new_name.size > 0 ? plan->new_name : repository, &plan->drafts,
+                    scope);
     scope->repository = repository; /* The images are still there. */
     for (size_t i = 0; i < scope->n && !is_over(plan); i++) {
         struct rule_run run = {.plan = plan,
@@ -435,7 +436,7 @@ bool retention_plan_next(struct catalog_txn *txn, uint64_t now_ms, struct bytes 
 
         scope->n = 0;
         if (plan->covers_cb == NULL || plan->covers_cb(data, repository)) {
-            keep_scope_read(txn, repository, plan->draft, scope);
+            keep_scope_read(txn, repository, &plan->drafts, scope);
         }
         while (!is_found && plan->next_rule < scope->n) {
             const struct retention_rule *rule = &scope->rules[plan->next_rule++];

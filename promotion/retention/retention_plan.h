@@ -29,10 +29,11 @@ struct plan_name {
 
 /* A walk over all repositories, one rule of one repository at a time. Starts as zeros. */
 struct retention_plan {
-    /* Set by the owner; each may be NULL. */
-    const atomic_bool *is_over; /* Ends the walk early. */
-    /* As for keep_scope_read(). retention_plan_next() then visits only the repositories that the
-     * draft or the rule of its name matches. */
+    /* Set by the owner; each may be NULL or empty. */
+    const atomic_bool *is_over;     /* Ends the walk early. */
+    struct retention_drafts drafts; /* As for keep_scope_read(). */
+    /* One of them: retention_plan_next() visits only the repositories that it or the rule of its
+     * name matches. */
     const struct retention_rule *draft;
     /* Called after each tag that its rule cannot rank (keep_cannot_rank()), with visit's data. */
     void (*unranked_cb)(void *data, struct bytes tag, bool goes);

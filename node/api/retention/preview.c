@@ -268,6 +268,9 @@ void preview_run(struct catalog *catalog, struct preview *preview)
     search->plan.repositories_max = 50;
     search->txn = &txn;
     search->plan.draft = preview->draft;
+    search->plan.drafts = preview->together.n > 0 || preview->draft == NULL
+                              ? preview->together
+                              : (struct retention_drafts){preview->draft, 1};
     search->plan.unranked_cb = unranked_cb;
     search->plan.covers_cb = covers_cb;
     if (!is_first_page(preview)) {

@@ -24,7 +24,8 @@ struct preview {
     /* A rule to take as if it had been put; may be NULL. Only its repositories, and those of the
      * rule that it replaces, are then covered. */
     const struct retention_rule *draft;
-    struct list_position after; /* Its number: of a rule, as for retention_plan_seek(). */
+    struct retention_drafts together; /* All changes that include the draft; empty: it is alone. */
+    struct list_position after;       /* Its number: of a rule, as for retention_plan_seek(). */
     uint64_t rows_max;
     /* Results; preview_release() frees them. */
     json_t *rows; /* [{"repository", "tag", "retention", "is_unranked"}] */

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/memory.h"
 #include "node/access/owner_rights.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
@@ -34,6 +35,8 @@
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
+
+#include <stdlib.h>
 
 /* --- rules ------------------------------------------------------------------------------------ */
 
@@ -338,10 +341,13 @@ static enum error draft_read(struct api_call *call)
 
 constexpr unsigned BATCH_ROWS = 10; /* Tags that are listed for each draft. */
 
+constexpr unsigned BATCH_MAX = 2 * RETENTION_RULES_MAX; /* Rules that are put, and deleted. */
+
 struct batching {
-    struct rule_body bodies[RETENTION_RULES_MAX];
-    const struct retention_rule *drafts[RETENTION_RULES_MAX]; /* NULL: it is refused. */
+    struct rule_body bodies[BATCH_MAX];
+    const struct retention_rule *drafts[BATCH_MAX]; /* NULL: it is refused. */
     size_t n;
+    bool is_together;
     uint64_t now_ms;
     struct buffer answer; /* As JSON. */
 };
@@ -378,28 +384,67 @@ static enum error batch_add(struct api_call *call, const json_t *item)
     return error;
 }
 
+static enum error batch_add_deleted(struct api_call *call, const json_t *item)
+{
+    struct batching *batching = call->state;
+    struct retention_rule *rule = &batching->bodies[batching->n].rule;
+
+    if (!json_is_string(item)) {
+        return fail(call->why, ERROR_INVALID, "deleted must be a list of names of rules");
+    }
+    rule->name = bytes_of_string(json_string_value(item));
+    if (owned_check_read(call, &retention_handler, rule->name) == OK) {
+        batching->drafts[batching->n] = rule;
+    }
+    batching->n++;
+    return OK;
+}
+
 static enum error batch_read(struct api_call *call)
 {
+    static const char *const members[] = {"retention", "deleted", "together", NULL};
+    struct batching *batching = call->state;
     const json_t *list = json_object_get(call->body, "retention");
-    enum error error =
-        api_check_members(call, "the request", (const char *const[]){"retention", NULL});
+    const json_t *deleted = json_object_get(call->body, "deleted");
+    const json_t *together = json_object_get(call->body, "together");
+    enum error error = api_check_members(call, "the request", members);
 
-    if (error == OK &&
-        (json_array_size(list) == 0 || json_array_size(list) > RETENTION_RULES_MAX)) {
-        return fail(call->why, ERROR_INVALID, "retention must be a list of 1 to %u rules",
+    if (error == OK && (!json_is_array(list) || (deleted != NULL && !json_is_array(deleted)) ||
+                        json_array_size(list) + json_array_size(deleted) == 0 ||
+                        json_array_size(list) > RETENTION_RULES_MAX ||
+                        json_array_size(deleted) > RETENTION_RULES_MAX)) {
+        return fail(call->why, ERROR_INVALID,
+                    "retention and deleted must be lists of at most %u rules, and not both empty",
                     RETENTION_RULES_MAX);
     }
+    if (error == OK && together != NULL && !json_is_boolean(together)) {
+        return fail(call->why, ERROR_INVALID, "together must be true or false");
+    }
+    batching->is_together = json_is_true(together);
     for (size_t i = 0; error == OK && i < json_array_size(list); i++) {
         error = batch_add(call, json_array_get(list, i));
+    }
+    for (size_t i = 0; error == OK && i < json_array_size(deleted); i++) {
+        error = batch_add_deleted(call, json_array_get(deleted, i));
     }
     return error;
 }
 
-static json_t *draft_json(struct exchange *exchange, const struct retention_rule *draft,
-                          uint64_t now_ms)
+static int by_name(const void *a, const void *b)
 {
-    struct preview preview = {
-        .viewer = exchange, .now_ms = now_ms, .draft = draft, .rows_max = BATCH_ROWS};
+    const struct retention_rule *x = a, *y = b;
+
+    return bytes_compare(x->name, y->name);
+}
+
+static json_t *draft_json(struct exchange *exchange, const struct retention_rule *draft,
+                          struct retention_drafts together, uint64_t now_ms)
+{
+    struct preview preview = {.viewer = exchange,
+                              .now_ms = now_ms,
+                              .draft = draft,
+                              .together = together,
+                              .rows_max = BATCH_ROWS};
     json_t *result;
 
     preview_run(exchange_worker(exchange)->catalog, &preview);
@@ -411,14 +456,24 @@ static json_t *draft_json(struct exchange *exchange, const struct retention_rule
 static void batch_run(struct exchange *exchange)
 {
     struct batching *batching = api_call_of(exchange)->state;
+    struct retention_rule *sorted = memory_alloc_array(batching->n, sizeof *sorted);
+    struct retention_drafts together = {.rules = sorted};
     json_t *list = json_array();
 
+    for (size_t i = 0; batching->is_together && i < batching->n; i++) {
+        if (batching->drafts[i] != NULL) {
+            sorted[together.n++] = *batching->drafts[i];
+        }
+    }
+    qsort(sorted, together.n, sizeof *sorted, by_name);
     for (size_t i = 0; i < batching->n; i++) {
         const struct retention_rule *draft = batching->drafts[i];
 
-        json_array_append_new(list, draft != NULL ? draft_json(exchange, draft, batching->now_ms)
-                                                  : json_null());
+        json_array_append_new(list, draft != NULL
+                                        ? draft_json(exchange, draft, together, batching->now_ms)
+                                        : json_null());
     }
+    free(sorted);
     response_write_json(exchange, json_pack("{s:o}", "previews", list), &batching->answer);
 }
 

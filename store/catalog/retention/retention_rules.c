@@ -201,10 +201,12 @@ static void scope_add(struct retention_scope *scope, const struct retention_rule
 }
 
 void keep_scope_read(struct catalog_txn *txn, struct bytes repository,
-                     const struct retention_rule *draft, struct retention_scope *out)
+                     const struct retention_drafts *drafts, struct retention_scope *out)
 {
+    const size_t n_drafts = drafts != NULL ? drafts->n : 0;
     struct retention_rule rule;
     struct write_rule write;
+    size_t next = 0;
 
     out->txn = txn;
     out->repository = repository;
@@ -215,18 +217,18 @@ void keep_scope_read(struct catalog_txn *txn, struct bytes repository,
         return;
     }
     RETENTION_RULE_FOR_EACH (rule, txn) {
-        int order = draft != NULL ? bytes_compare(draft->name, rule.name) : 1;
+        bool is_replaced = false;
 
-        if (order <= 0) {
-            scope_add(out, draft, &write);
-            draft = NULL;
+        while (next < n_drafts && bytes_compare(drafts->rules[next].name, rule.name) <= 0) {
+            is_replaced = bytes_equal(drafts->rules[next].name, rule.name);
+            scope_add(out, &drafts->rules[next++], &write);
         }
-        if (order != 0) {
+        if (!is_replaced) {
             scope_add(out, &rule, &write);
         }
     }
-    if (draft != NULL) {
-        scope_add(out, draft, &write);
+    while (next < n_drafts) {
+        scope_add(out, &drafts->rules[next++], &write);
     }
 }
 

@@ -83,10 +83,15 @@ struct retention_scope {
     struct bytes globs[RETENTION_RULES_MAX * KEEP_PATTERNS_MAX];
     size_t n_globs, ends[RETENTION_RULES_MAX];
 };
-/* draft: a checked rule to take as if it had been put; may be NULL. It is borrowed, like the
- * repository's name. */
+/* Checked rules to take as if they had been put, sorted by name. One without repositories stands
+ * for the deletion of its rule. */
+struct retention_drafts {
+    const struct retention_rule *rules;
+    size_t n;
+};
+/* drafts may be NULL. The rules in it are borrowed, like the repository's name. */
 void keep_scope_read(struct catalog_txn *txn, struct bytes repository,
-                     const struct retention_rule *draft, struct retention_scope *out);
+                     const struct retention_drafts *drafts, struct retention_scope *out);
 /* The rule that decides about the tag, which names this manifest; NULL: none. If several apply, it
  * is the first by name of the most specific. */
 const struct retention_rule *keep_scope_rule(const struct retention_scope *scope, struct bytes tag,

@@ -100,9 +100,31 @@ def test_many_rules_are_previewed_in_one_request(cluster, tmp_path):
         (tmp_path / "retention.yaml").write_text("\n---\n".join(
             json.dumps({"kind": "retention", "name": draft.pop("retention"), **draft}) for draft in drafts))
         shown = command.run(cluster, "apply", "-f", str(tmp_path), "--dry-run")
-        assert f"rule {place.name}-1, 2 tags will be removed: {place.web}:1, {place.web}:2" in shown
+        # The two rules are equally specific, so a tag stays if either keeps it.
+        assert f"rule {place.name}-1, 1 tag will be removed: {place.web}:1" in shown
         assert f"rule {place.name}-2, 1 tag will be removed: {place.web}:1" in shown
         assert f"{place.name}-1x removes cannot be shown in advance: no pipeline has a stage prdo" in shown
+
+
+def test_apply_previews_the_state_after_all_changes_of_rules(fresh_cluster, tmp_path):
+    cluster = fresh_cluster()
+    with Retained(cluster) as place:
+        place.push("1", "2", "3")
+        wide = {"kind": "retention", "name": "wide", "repositories": f"{place.name}/**", "keep": {"newest": 1}}
+        guard = {"kind": "retention", "name": "guard", "repositories": place.web, "keep": "all"}
+        removal = f"2 tags will be removed: {place.web}:1, {place.web}:2"
+
+        def apply(rules, *options):
+            (tmp_path / "retention.yaml").write_text("\n---\n".join(map(json.dumps, rules)))
+            return command.run(cluster, "apply", "-f", str(tmp_path / "retention.yaml"), *options)
+
+        assert "will be removed" not in apply([wide, guard], "--dry-run")
+        apply([guard])
+        assert f"with the retention rule wide, {removal}" in apply(
+            [wide, guard | {"repositories": "other/web"}], "--dry-run")
+        assert f"with the retention rule wide, {removal}" in apply([wide], "--prune", "--dry-run")
+        apply([wide, guard])
+        assert f"without the retention rule guard, {removal}" in apply([wide], "--prune", "--dry-run")
 
 
 def test_files_of_settings_take_one_value_for_a_list(cluster, tmp_path):
