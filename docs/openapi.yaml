@@ -4888,7 +4888,7 @@ paths:
         - {name: stage, in: query, description: Only repositories in this stage. Requires pipeline, schema: {type: string}}
         - {name: pipeline, in: query, description: The stage's pipeline, schema: {type: string}}
         - {name: folder, in: query, description: "Only repositories directly in this folder, such as dev/shop, or / for the top level. Deeper repositories are summarized in folders, which are listed first and count toward n", schema: {type: string}}
-        - {name: kind, in: query, description: Only those whose newest tag is of this kind, schema: {type: string, enum: [image, chart, artifact]}}
+        - {name: kind, in: query, description: Only those whose newest tag is of this kind, schema: {type: string, enum: [image, chart, model, artifact]}}
         - {name: order, in: query, description: "newest sorts by the time of the newest tag, and pulled by the time of the last pull. All orders except name start with the largest or latest", schema: {type: string, enum: [name, newest, size, tags, pulls, pulled], default: name}}
         - {name: reverse, in: query, description: Reverse the order, schema: {type: boolean}}
         - {name: n, in: query, schema: {type: integer, default: 100, maximum: 1000}}
@@ -4919,7 +4919,7 @@ paths:
                         pipeline: {type: string, nullable: true}
                         stage: {type: string, nullable: true}
                         may_promote: {type: boolean, description: Whether the caller can request promotions of its images}
-                        kind: {type: string, nullable: true, description: 'Of the newest tag: image, chart or artifact'}
+                        kind: {type: string, nullable: true, description: 'Of the newest tag: image, chart, model or artifact'}
                         description: {type: string, nullable: true, description: "The annotation org.opencontainers.image.description of the newest tag, truncated after 200 bytes"}
                         pulls: {type: integer}
                         pulled: {type: string, format: date-time, nullable: true, description: The last pull}
@@ -4985,6 +4985,7 @@ paths:
                         tag: {type: string}
                         digest: {type: string}
                         type: {type: string, nullable: true, description: 'image, or the artifact''s type'}
+                        kind: {type: string, description: 'image, chart, model or artifact'}
                         since: {type: string, format: date-time}
                         pushed: {type: string, format: date-time, nullable: true, description: 'Like since, but for an imported tag the time of its push at the source; null if that is not known'}
                         by: {type: string}
@@ -8408,8 +8409,9 @@ components:
             tag: {type: string, nullable: true, description: Null only with the parameter digest}
             digest: {type: string}
             attachment: {type: string, nullable: true, description: 'Its digest; null: the text is an annotation'}
-            is_packed: {type: boolean, description: 'Present if the text is the README inside a Helm chart, and not an annotation. It is used if the featured or requested image is a chart that has no attached README'}
-        attachment_problem: {type: string, description: 'Present if an attached README was passed over because it is larger than 1 MiB'}
+            is_packed: {type: boolean, description: 'Present if the text is the README inside a Helm chart, a model or another artifact, and not an annotation. It is used if the featured or requested one has no attached README'}
+        attachment_problem: {type: string, description: 'Present if an attached README or the README.md of an artifact was passed over, with the reason. It may have at most 1 MiB'}
+        licenses: {type: array, items: {type: string}, description: 'Present if the front matter, which the text omits, names any'}
         markdown_problem: {type: string, description: 'Present if the Markdown could not be parsed within 1 s of CPU time and 16 MiB of memory, with the reason. The tree then has the text in one pre element'}
         chart_problem: {type: string, description: 'Present if the README inside the chart could not be read, with the reason. The archive may have at most 4 MiB, and only its first 32 MiB are unpacked'}
         text: {type: string}
@@ -8477,6 +8479,8 @@ components:
         digest: {type: string}
         media_type: {type: string}
         type: {type: string, description: 'image, or the artifact''s type'}
+        kind: {type: string, description: 'image, chart, model or artifact'}
+        licenses: {type: array, items: {type: string}, description: "From its annotations, and from a model's config"}
         tags: {type: array, items: {type: string}, description: The tags that name it in this repository}
         chart_version: {type: string, description: 'Only for a chart that has its version as a tag. The value for --version in Helm'}
         version: {$ref: '#/components/schemas/Version'}
@@ -8499,6 +8503,7 @@ components:
             properties:
               digest: {type: string}
               bytes: {type: integer}
+              file: {type: string, description: "Its name, if an artifact's manifest gives one"}
               command: {type: string, nullable: true, description: "The instruction that created the layer, from the image's history"}
         config:
           type: object

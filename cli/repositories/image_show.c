@@ -18,6 +18,7 @@
 #include <string.h>
 
 constexpr unsigned VULNERABILITIES_SHOWN = 10;
+constexpr unsigned CARD_LINES_SHOWN = 20;
 
 /* --- its places, and reports about it --------------------------------------------------------- */
 
@@ -221,6 +222,65 @@ static void print_vulnerabilities(const json_t *list)
     }
 }
 
+static bool is_model(const json_t *image)
+{
+    return strcmp(cli_text(image, "kind"), "model") == 0;
+}
+
+static void kind_cell(struct cli_table *table, const json_t *image)
+{
+    const char *kind = cli_text(image, "kind");
+
+    cli_table_cell(table, "%s", strcmp(kind, "image") == 0 ? "" : kind);
+}
+
+/* Some models state their license only in their card. */
+static void licenses_cell(struct cli_table *table, const json_t *image)
+{
+    const json_t *stated = json_object_get(image, "licenses");
+
+    cli_cell_list(table, json_array_size(stated) > 0
+                             ? stated
+                             : json_object_get(json_object_get(image, "readme"), "licenses"));
+}
+
+static void print_files(const json_t *layers)
+{
+    static const struct cli_column columns[] = {
+        {"FILE", "file", .blank = "-"},
+        {"SIZE", "bytes", cli_cell_size},
+        {"DIGEST", "digest", cli_cell_short, .is_minor = true},
+        {},
+    };
+
+    if (cli_list_has_key(layers, "file")) {
+        cli_line("%s", "");
+        cli_table_list(columns, layers);
+    }
+}
+
+static void print_card(const json_t *readme)
+{
+    const char *text = cli_text(readme, "text");
+
+    text += strspn(text, "\r\n");
+    for (unsigned n = 0; *text != '\0'; n++) {
+        const size_t size = strcspn(text, "\r\n");
+
+        if (n == 0) {
+            cli_line("%s", "");
+            cli_line("Model card:");
+        }
+        if (n == CARD_LINES_SHOWN) {
+            cli_line("(the rest is in the web UI, and in the output of -o json)");
+            break;
+        }
+        cli_line("%s%.*s", size > 0 ? "    " : "", (int)size, text);
+        text += size + (text[size] == '\r');
+        text += *text == '\n';
+    }
+}
+
 static void print_leases(const json_t *image)
 {
     const json_t *lease;
@@ -279,6 +339,8 @@ static void print_image(const json_t *image)
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAGS", "tags", cli_cell_list},
+        {"KIND", NULL, kind_cell},
+        {"LICENSE", NULL, licenses_cell},
         {"PLATFORMS", NULL, platforms_cell},
         {"SIZE", "platforms", size_cell, .absent = ""},
         {"BUILT", "created", cli_cell_time, .in = "config", .absent = ""},
@@ -296,6 +358,8 @@ static void print_image(const json_t *image)
     if (json_array_size(list) > 0) {
         print_vulnerabilities(list);
     }
+    print_files(json_object_get(image, "layers"));
+    print_card(json_object_get(image, "readme"));
     cli_line("%s", "");
     print_places(image);
     print_releases(image);
@@ -336,6 +400,22 @@ static int add_description(const struct cli_client *client, const struct cli_ima
     return code;
 }
 
+static int add_card(const struct cli_client *client, json_t *about)
+{
+    const struct cli_call call = {.method = "GET",
+                                  .path = CLI_PATH("/api/v1/repositories/%s/readme?digest=%s",
+                                                   cli_text(about, "repository"),
+                                                   cli_text(about, "digest"))};
+    json_t *readme;
+    int code = cli_fetch(client, &call, &readme);
+
+    if (code == CLI_OK) {
+        json_object_del(readme, "tree");
+        json_object_set_new(about, "readme", readme);
+    }
+    return code;
+}
+
 static int run_show(const struct cli_args *args)
 {
     struct cli_call call = {.method = "GET"};
@@ -346,6 +426,9 @@ static int run_show(const struct cli_args *args)
     call.path = CLI_PATH("/api/v1/digests/%s?repository=%s", image.digest, image.repository);
     code = code != CLI_OK ? code : cli_fetch(args->client, &call, &about);
     code = code != CLI_OK ? code : add_description(args->client, &image, about);
+    if (code == CLI_OK && is_model(about)) {
+        code = add_card(args->client, about);
+    }
     if (code == CLI_OK) {
         (cli_wants_data() ? cli_print_data : print_image)(about);
     }
@@ -361,6 +444,7 @@ const struct cli_command cli_image_show_commands[] = {
      "Shows the image's platforms, size, vulnerabilities, current and former tags,\n"
      "signatures, checks and promotions, its state in each stage, and where it runs.\n"
      "With a repository, it says whether you can promote the image or roll it back.\n"
+     "For a model, it shows the license, the files and the model card.\n"
      "With -o json, the output also includes the layers and the config.\n"
      "\n"
      "Examples:\n"

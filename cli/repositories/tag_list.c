@@ -41,11 +41,19 @@ static void note_unlisted(const json_t *tags)
     json_decref(names);
 }
 
+/* Models have many types. */
+static void type_cell(struct cli_table *table, const json_t *tag)
+{
+    const char *kind = cli_text(tag, "kind");
+
+    cli_table_cell(table, "%s", strcmp(kind, "model") == 0 ? kind : cli_text(tag, "type"));
+}
+
 static void print_tags(const json_t *document)
 {
     static const struct cli_column columns[] = {
         {"TAG", "tag"},
-        {"TYPE", "type", .blank = "-", .is_minor = true},
+        {"TYPE", NULL, type_cell, .blank = "-", .is_minor = true},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
         {"PLATFORMS", "platforms", cli_cell_words, .blank = "-", .is_minor = true},
         {"SINCE", "since", cli_cell_time, .absent = "-"},
@@ -127,7 +135,7 @@ static int run_show(const struct cli_args *args)
     static const struct cli_column columns[] = {
         {"TAG", "tag"},
         {"DIGEST", "digest", cli_cell_digest},
-        {"TYPE", "type"},
+        {"TYPE", NULL, type_cell},
         {"SIZE", "bytes", cli_cell_size, .absent = ""},
         {"PLATFORMS", "platforms", cli_cell_list},
         {"SINCE", "since", cli_cell_time},
@@ -202,8 +210,8 @@ const struct cli_command cli_tag_list_commands[] = {
      "Usage: caisson tag list REPOSITORY [OPTIONS]\n"
      "\n"
      "  --order ORDER   newest (the default), version (the highest first) or name\n"
-     "  --type TYPE     only this type: image, or part of an artifact type, such as\n"
-     "                  helm\n"
+     "  --type TYPE     only this type: image, chart, model, or part of an artifact\n"
+     "                  type\n"
      "  --search TEXT   only tags that contain this text\n"
      "  --limit N       list only the first N tags in this order\n"
      "  --deleted       list deleted tags, and until when they can be restored\n"

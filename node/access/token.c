@@ -157,7 +157,6 @@ static bool is_in_force(struct catalog_txn *txn, const json_t *claims, uint64_t 
            bytes_equal_string(json_member_bytes(claims, "aud"), TOKEN_ISSUER) &&
            /* Without a list, the token would limit nothing. */
            json_is_array(json_object_get(claims, "access")) &&
-           json_member_int(claims, "exp", 0) + TOKEN_SKEW_S > now &&
            json_member_int(claims, "nbf", INT64_MAX) - TOKEN_SKEW_S <= now &&
            (is_of_nobody(claims) || is_of_user(txn, claims));
 }
@@ -192,8 +191,8 @@ json_t *token_claims(struct catalog_txn *txn, struct signature_cache *known, str
                : NULL;
 }
 
-enum error token_read(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
-                      uint64_t now_s, struct token *out)
+enum error token_read_for_upload(struct catalog_txn *txn, struct signature_cache *known,
+                                 struct bytes text, uint64_t now_s, struct token *out)
 {
     *out = (struct token){.claims = token_claims(txn, known, text, now_s)};
     if (out->claims == NULL || !is_in_force(txn, out->claims, now_s) ||
@@ -205,8 +204,22 @@ enum error token_read(struct catalog_txn *txn, struct signature_cache *known, st
     out->user = json_member_bytes(out->claims, "sub");
     out->is_anonymous = is_of_nobody(out->claims);
     out->revision = (uint64_t)json_member_int(out->claims, "rev", 0);
-    out->ends_ms = (uint64_t)(json_member_int(out->claims, "exp", 0) + TOKEN_SKEW_S) * 1000;
     out->access = json_object_get(out->claims, "access");
+    return OK;
+}
+
+enum error token_read(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
+                      uint64_t now_s, struct token *out)
+{
+    const enum error error = token_read_for_upload(txn, known, text, now_s, out);
+    const int64_t ends_s = json_member_int(out->claims, "exp", 0) + TOKEN_SKEW_S;
+
+    if (error != OK || ends_s <= (int64_t)now_s) {
+        json_decref(out->claims);
+        *out = (struct token){};
+        return ERROR_UNAUTHORIZED;
+    }
+    out->ends_ms = (uint64_t)ends_s * 1000;
     return OK;
 }
 

@@ -42,7 +42,7 @@ struct token {
     const json_t *access;
     bool is_anonymous;
     uint64_t revision;          /* The user's. */
-    uint64_t ends_ms;           /* From then on it is refused. */
+    uint64_t ends_ms;           /* From then on it is refused; 0: its end does not count. */
     uint8_t key[KEY_HASH_SIZE]; /* The key that it was made with; zeros: none. */
     bool is_limited;            /* That key may do less than its owner. */
 };
@@ -50,6 +50,10 @@ struct token {
  * expired, its user has changed since, or the key that it was made with has ended. */
 enum error token_read(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
                       uint64_t now_s, struct token *out);
+/* The same, but it may have expired. It then lasts as long as the key that signed it, which is at
+ * least a day (store/catalog/access/token_keys.h). */
+enum error token_read_for_upload(struct catalog_txn *txn, struct signature_cache *known,
+                                 struct bytes text, uint64_t now_s, struct token *out);
 
 /* Sign claims with a key of the cluster, for texts with an audience of their own
  * (node/access/job_key.h). ERROR_TOO_LARGE: they do not fit into a header. */

@@ -86,6 +86,42 @@ enum error chart_archive_read(struct chart_archive *archive, size_t max, struct 
     return chart_error(tar_reader_content(archive->tar, max, out));
 }
 
+/* A tar_source. */
+static enum error copy_plain(void *content, void *out, size_t size, uint64_t offset, size_t *n,
+                             struct reason *)
+{
+    const struct bytes part = bytes_slice(*(struct bytes *)content, offset, offset + size);
+
+    *n = part.size;
+    if (part.size > 0) {
+        memcpy(out, part.data, part.size);
+    }
+    return OK;
+}
+
+enum error archive_read_first_file(struct bytes content, size_t max, struct buffer *out)
+{
+    size_t room = 2 * max; /* Also for the headers, and for folders. */
+    struct chart_archive *packed = bytes_starts_with(content, BYTES_LITERAL("\x1f\x8b"))
+                                       ? chart_archive_open(content, &room)
+                                       : NULL;
+    struct tar_reader *tar = packed != NULL ? packed->tar
+                                            : tar_reader_open(copy_plain, &content, NULL);
+    struct tar_entry entry;
+    enum error error;
+
+    do {
+        error = tar_reader_next(tar, &entry);
+    } while (error == OK && entry.kind != TAR_FILE);
+    error = error != OK ? error : tar_reader_content(tar, max, out);
+    if (packed != NULL) {
+        chart_archive_close(packed);
+    } else {
+        tar_reader_close(tar);
+    }
+    return chart_error(error);
+}
+
 /* As Helm does, this drops the first part of the path, cleans the rest, and takes a backslash for a
  * slash. It refuses "..", which no tool writes into a chart. */
 static enum error clean_path(const char *path, struct buffer *out)

@@ -23,4 +23,8 @@ enum error chart_archive_next(struct chart_archive *archive, const char **path, 
 /* Appends the first max bytes of the current file to out, which must have room for them. */
 enum error chart_archive_read(struct chart_archive *archive, size_t max, struct buffer *out);
 
+/* Appends the first max bytes of the first file in any tar archive, which may also be plain. The
+ * errors are the same, and ERROR_NOT_FOUND if it has no file. */
+enum error archive_read_first_file(struct bytes content, size_t max, struct buffer *out);
+
 #endif

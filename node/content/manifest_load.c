@@ -69,7 +69,7 @@ static void load_over(struct manifest_load *load, enum error error)
     struct buffer content = load->content;
 
     load->content = (struct buffer){};
-    if (error == OK && content.size <= CACHED_MAX) {
+    if (error == OK && content.size <= CACHED_MAX && !load->is_beginning) {
         cache_add_copy(load->worker->content->manifests->contents,
                        cache_key_of_digest(&load->digest), buffer_view(&content));
     }
@@ -123,17 +123,24 @@ static void fetch_piece(struct peer_request *request, struct bytes piece)
     }
 }
 
+static bool is_fetched(const struct manifest_load *load)
+{
+    struct digest digest;
+
+    if (load->is_beginning) {
+        return peer_status(&load->request) == 206 && load->content.size == load->limit;
+    }
+    digest_of(load->digest.algorithm, buffer_view(&load->content), &digest);
+    return peer_status(&load->request) == 200 && digest_equal(&digest, &load->digest);
+}
+
 static void fetch_done(struct peer_request *request, enum error error, const struct reason *)
 {
     struct manifest_load *load = request->data;
-    struct digest digest;
 
-    if (error == OK && peer_status(request) == 200 && buffer_status(&load->content) == OK) {
-        digest_of(load->digest.algorithm, buffer_view(&load->content), &digest);
-        if (digest_equal(&digest, &load->digest)) {
-            load_over(load, OK);
-            return;
-        }
+    if (error == OK && buffer_status(&load->content) == OK && is_fetched(load)) {
+        load_over(load, OK);
+        return;
     }
     buffer_clear(&load->content);
     fetch_next(load);
@@ -143,7 +150,7 @@ static const struct peer_events fetch_events = {.piece = fetch_piece, .done = fe
 
 static void fetch_next(struct manifest_load *load)
 {
-    char target[64 + DIGEST_TEXT_MAX], digest[DIGEST_TEXT_MAX];
+    char target[64 + DIGEST_TEXT_MAX], digest[DIGEST_TEXT_MAX], range[32];
 
     while (load->next_holder < load->n_holders) {
         uint64_t holder = load->holders[load->next_holder++];
@@ -152,6 +159,10 @@ static void fetch_next(struct manifest_load *load)
             digest_format(&load->digest, digest);
             snprintf(target, sizeof target, "/internal/v1/blobs/%s", digest);
             peer_request_init(&load->request, holder, "GET", target, &fetch_events);
+            if (load->is_beginning) {
+                snprintf(range, sizeof range, "bytes=0-%zu", load->limit - 1);
+                peer_request_header(&load->request, "Range", bytes_of_string(range));
+            }
             load->request.data = load;
             peer_request_start(load->worker->peers, &load->request);
             return;
@@ -191,8 +202,8 @@ static void read_work(struct pool_work *work)
 {
     struct manifest_load *load = container_of(work, struct manifest_load, work);
 
-    load->status =
-        blob_load(load->worker->content->blobs, &load->digest, load->limit, &load->content, NULL);
+    load->status = (load->is_beginning ? blob_load_beginning : blob_load)(
+        load->worker->content->blobs, &load->digest, load->limit, &load->content, NULL);
 }
 
 static void read_done_cb(struct pool_work *work);
@@ -237,8 +248,8 @@ static bool load_unfiled(struct manifest_load *load)
     return is_unfiled;
 }
 
-void pullable_load_start(struct worker *worker, struct manifest_load *load,
-                         const struct pullable *content, size_t limit, manifest_load_cb cb)
+static void load_start(struct worker *worker, struct manifest_load *load,
+                       const struct pullable *content, size_t limit, manifest_load_cb cb)
 {
     void *cached =
         cache_find(worker->content->manifests->contents, cache_key_of_digest(&content->digest));
@@ -261,6 +272,22 @@ void pullable_load_start(struct worker *worker, struct manifest_load *load,
         list_append(&worker->content->manifests->waiting, &load->link);
         read_next(worker->content->manifests);
     }
+}
+
+void pullable_load_start(struct worker *worker, struct manifest_load *load,
+                         const struct pullable *content, size_t limit, manifest_load_cb cb)
+{
+    load->is_beginning = false;
+    load_start(worker, load, content, limit, cb);
+}
+
+void pullable_load_beginning(struct worker *worker, struct manifest_load *load,
+                             const struct pullable *blob, manifest_load_cb cb)
+{
+    static_assert(BLOB_BEGINNING_SIZE >= UNFILED_SIZE_MAX, "the catalog has only whole blobs");
+
+    load->is_beginning = blob->blob.size > BLOB_BEGINNING_SIZE;
+    load_start(worker, load, blob, BLOB_BEGINNING_SIZE, cb);
 }
 
 static void find_and_load(struct worker *worker, struct manifest_load *load,

@@ -37,6 +37,7 @@ struct manifest_load {
     struct buffer content;
     struct buffer *lent; /* During the callback: the content, unless it is from the cache. */
     size_t limit;
+    bool is_beginning; /* Only the first `limit` bytes are wanted. */
     enum error status;
     struct pool_work work;
     struct peer_request request;
@@ -49,6 +50,11 @@ struct manifest_load {
 /* Load at most limit bytes. The callback may be called before this returns (on a cache hit). */
 void pullable_load_start(struct worker *worker, struct manifest_load *load,
                          const struct pullable *content, size_t limit, manifest_load_cb cb);
+/* The same for the first BLOB_BEGINNING_SIZE bytes of a blob, or more. Those of a longer blob are
+ * not checked against its digest, and do not come from the bucket. */
+constexpr size_t BLOB_BEGINNING_SIZE = 64 * 1024;
+void pullable_load_beginning(struct worker *worker, struct manifest_load *load,
+                             const struct pullable *blob, manifest_load_cb cb);
 
 /* In the callback, after a success: keep the content, without copying it if it is large. The caller
  * frees the result, which is never NULL. */

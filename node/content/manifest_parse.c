@@ -258,12 +258,27 @@ static uint64_t note_of(const json_t *descriptor)
     return note;
 }
 
+const char *descriptor_file_path(const json_t *descriptor)
+{
+    const json_t *annotations = json_object_get(descriptor, "annotations");
+    const char *path = json_member_string(annotations, "org.cncf.model.filepath");
+
+    return path != NULL ? path : json_member_string(annotations, "org.opencontainers.image.title");
+}
+
+static bool has_weights(const json_t *descriptor)
+{
+    const char *path = descriptor_file_path(descriptor);
+
+    return path != NULL && artifact_is_model_file(bytes_of_string(path));
+}
+
 static enum error read_list(struct manifest *out, const json_t *list, const char *key,
                             struct reason *why)
 {
     char media_type[MEDIA_TYPE_MAX + 1], where[64];
     size_t i, n = json_array_size(list);
-    bool has_chart = false;
+    bool has_chart = false, has_model = false;
     enum error error;
 
     /* Go programs omit an empty list, or write null. */
@@ -295,6 +310,9 @@ static enum error read_list(struct manifest *out, const json_t *list, const char
             has_chart = true;
         } else if (artifact_is_deployable_part(bytes_of_string(media_type))) {
             reference->note = artifact_type_note(BYTES_LITERAL(ARTIFACT_DEPLOYABLE));
+        } else if (!has_model && has_weights(json_array_get(list, i))) {
+            reference->note = artifact_type_note(BYTES_LITERAL(ARTIFACT_MODEL));
+            has_model = true;
         }
         /* The "manifests" of an index may also list other content: BuildKit's caches have layers
          * and their config there. */
@@ -413,7 +431,10 @@ static enum error read_image(const json_t *root, struct manifest *out, struct re
     /* Artifacts without a config use "{}", which no engine runs. */
     config.is_runnable = is_runnable(config_type) ||
                          (config.size > strlen("{}") && has_image_layers(root));
-    if (!is_runnable(config_type)) {
+    out->claims_docker_model = bytes_starts_with(bytes_of_string(config_type),
+                                                 BYTES_LITERAL("application/vnd.docker.ai.")) &&
+                               !has_image_layers(root);
+    if (!is_runnable(config_type) || out->claims_docker_model) {
         config.note = artifact_type_note(bytes_of_string(config_type));
     }
     out->references[out->n_references++] = config;

@@ -6,6 +6,8 @@
 #include "base/error.h"
 #include "store/catalog/repositories/manifest_commands.h"
 
+#include <jansson.h>
+
 /* Parses and checks a pushed manifest (OCI image specification: image manifest, image index; Docker
  * schema 2 image and list; the withdrawn OCI artifact manifest as a leaf). Refuses everything that
  * two clients could interpret differently: duplicate keys, "Layers" for "layers", an image with
@@ -29,6 +31,7 @@ struct manifest {
     struct buffer annotations;
     struct reference *references;
     size_t n_references;
+    bool claims_docker_model; /* See node/registry/model_check.h. */
 };
 
 /* content_type: the request's header, may be empty. ERROR_MANIFEST_INVALID, ERROR_TOO_LARGE. After
@@ -40,6 +43,9 @@ void manifest_release(struct manifest *manifest);
  * manifest. */
 struct manifest_put manifest_put_of(const struct manifest *manifest, const struct digest *digest,
                                     uint64_t size);
+
+/* The name that a layer's descriptor gives its file, borrowed from it; NULL: none. */
+const char *descriptor_file_path(const json_t *descriptor);
 
 /* Is this the media type of a manifest that this registry accepts? */
 bool media_type_is_manifest(struct bytes media_type);

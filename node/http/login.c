@@ -417,6 +417,9 @@ static void token_again_cb(struct access_refresh *refreshed)
 /* If the token is refused, catch up and read it again, since its key or its user may be new. */
 static void log_in_with_token(struct exchange *exchange, struct bytes text)
 {
+    /* KitOps sends all chunks of a layer with its first token. Only the account that began an
+     * upload can continue it, and beginning one takes a token that has not expired. */
+    const bool continues_upload = exchange_parameter(exchange, "uuid").size > 0;
     struct catalog_txn txn;
     enum error error;
 
@@ -426,8 +429,9 @@ static void log_in_with_token(struct exchange *exchange, struct bytes text)
         return;
     }
     catalog_read(exchange->worker->catalog, &txn);
-    error = token_read(&txn, access_signature_cache(exchange->worker->access), text,
-                       agreed_time_ms(exchange->worker) / 1000, &exchange->token);
+    error = (continues_upload ? token_read_for_upload : token_read)(
+        &txn, access_signature_cache(exchange->worker->access), text,
+        agreed_time_ms(exchange->worker) / 1000, &exchange->token);
     catalog_read_end(&txn);
     if (error == OK) {
         use_token(exchange);

@@ -28,6 +28,7 @@
 #include "node/registry/commit_note.h"
 #include "node/registry/expiry.h"
 #include "node/registry/manifest_sizes.h"
+#include "node/registry/model_check.h"
 #include "node/registry/pushed_at.h"
 #include "node/registry/request.h"
 #include "raft/consensus.h"
@@ -50,13 +51,13 @@
 /* PUT of a manifest. In each state, the push waits for one operation; it skips the states in
  * brackets if it does not need them:
  *
- *   READING_BODY --> [CATCHING_UP] --> FINDING_DATE --> [REPLICATING] --> PROPOSING
- *                                                                             |
- *                         CREATED <-- [CHECKING_COPY] <-- [SETTING_EXPIRY] <--'
+ *   READING_BODY --> [CATCHING_UP] --> [CHECKING_MODEL] --> FINDING_DATE --> [REPLICATING] --.
+ *                                                                                            |
+ *                          CREATED <-- [CHECKING_COPY] <-- [SETTING_EXPIRY] <-- PROPOSING <--'
  *
- * Only steps of the first row can end in FAILED. Once the entry is applied, the answer is 201. The
- * entry sets the manifest and all tags at once, and its apply checks the repository's write rule,
- * the references and the conditions again: this node may have seen an older state.
+ * Only the steps up to PROPOSING can end in FAILED. Once the entry is applied, the answer is 201.
+ * The entry sets the manifest and all tags at once, and its apply checks the repository's write
+ * rule, the references and the conditions again: this node may have seen an older state.
  *
  * Two operations start after FINDING_DATE and run beside the states, to save time:
  *   - The image is searched for an expiry of its tags. If the search ends after PROPOSING, the
@@ -72,6 +73,7 @@ constexpr unsigned TRIES_MAX = 100; /* Each try lets caches make room by removin
 enum push_state {
     PUSH_READING_BODY,
     PUSH_CATCHING_UP,    /* This node's catalog would refuse the manifest, but may be behind. */
+    PUSH_CHECKING_MODEL, /* See node/registry/model_check.h. */
     PUSH_FINDING_DATE,   /* The date of the tags (node/registry/pushed_at.h). */
     PUSH_REPLICATING,    /* Until write_quorum nodes have the content on disk. */
     PUSH_PROPOSING,      /* manifest.put; repeated while caches make room within a quota. */
@@ -85,8 +87,10 @@ enum push_state {
 #define TO(state) (1u << (state))
 
 static const unsigned transitions[PUSH_STATE_N] = {
-    [PUSH_READING_BODY] = TO(PUSH_CATCHING_UP) | TO(PUSH_FINDING_DATE) | TO(PUSH_FAILED),
-    [PUSH_CATCHING_UP] = TO(PUSH_FINDING_DATE) | TO(PUSH_FAILED),
+    [PUSH_READING_BODY] = TO(PUSH_CATCHING_UP) | TO(PUSH_CHECKING_MODEL) | TO(PUSH_FINDING_DATE) |
+                          TO(PUSH_FAILED),
+    [PUSH_CATCHING_UP] = TO(PUSH_CHECKING_MODEL) | TO(PUSH_FINDING_DATE) | TO(PUSH_FAILED),
+    [PUSH_CHECKING_MODEL] = TO(PUSH_FINDING_DATE) | TO(PUSH_FAILED),
     [PUSH_FINDING_DATE] = TO(PUSH_REPLICATING) | TO(PUSH_PROPOSING),
     [PUSH_REPLICATING] = TO(PUSH_PROPOSING) | TO(PUSH_FAILED),
     [PUSH_PROPOSING] = TO(PUSH_PROPOSING) | TO(PUSH_SETTING_EXPIRY) | TO(PUSH_CHECKING_COPY) |
@@ -109,6 +113,7 @@ struct push {
     struct replicate replicate;
     struct control_propose propose;
     struct control_read read;
+    struct model_check model;
     struct pushed_at pushed;
     struct expiry expiry;
     struct control_propose expire;
@@ -422,6 +427,32 @@ static void find_date(struct push *push)
     pushed_at_settle(push->exchange, &push->pushed, &push->manifest, date_found_cb);
 }
 
+static void model_checked_cb(struct model_check *check, enum error error)
+{
+    struct push *push = container_of(check, struct push, model);
+
+    PRE(push->state == PUSH_CHECKING_MODEL);
+    if (error == OK) {
+        find_date(push);
+    } else {
+        push_fail(push, error, &(struct reason){"no node can read the model's layers: try again"});
+    }
+    exchange_release(push->exchange);
+}
+
+static void check_model(struct push *push)
+{
+    if (!push->is_new || !push->manifest.claims_docker_model) {
+        find_date(push);
+        return;
+    }
+    push_enter(push, PUSH_CHECKING_MODEL);
+    exchange_hold(push->exchange);
+    model_check_start(exchange_worker(push->exchange), &push->model,
+                      exchange_parameter(push->exchange, "name"), &push->manifest,
+                      model_checked_cb);
+}
+
 /* --- checks ----------------------------------------------------------------------------------- */
 
 /* Compute the body's digest, and compare it with the one that the reference or ?digest= names.
@@ -631,7 +662,7 @@ static void caught_up_cb(struct control_read *read, enum error status)
     /* If references are still missing, the log refuses them with a list of all digests, unless gaps
      * are allowed. */
     if (error == OK || error == ERROR_MANIFEST_BLOB_UNKNOWN) {
-        find_date(push);
+        check_model(push);
     } else {
         push_fail(push, error, &why);
     }
@@ -659,7 +690,7 @@ static void body_read_cb(struct exchange *exchange, struct bytes body)
     }
     /* Another node may just have taken the index whose part this is: see admit_parts(). */
     if (check_catalog(push, &why) == OK && !adds_unknown_tag(push)) {
-        find_date(push);
+        check_model(push);
     } else {
         catch_up(push);
     }

@@ -28,9 +28,31 @@ static bool is_tar_header(const uint8_t block[static TAR_BLOCK])
     return stated == sum || stated == signed_sum;
 }
 
-/* The signatures of gzip, xz and skippable zstd frames have control characters. Those of bzip2 and
- * zstd have none. A partial pull skips the start, and looks for the table of contents of eStargz or
- * zstd:chunked, whose footer has a NUL. Texts may have a form feed, but never a NUL. */
+static bool is_compressed(struct bytes content)
+{
+    static const char *const signatures[] = {"\x1f\x8b", "BZh", "\xfd\x37zXZ", "\x28\xb5\x2f\xfd"};
+
+    for (size_t i = 0; i < sizeof signatures / sizeof signatures[0]; i++) {
+        if (bytes_starts_with(content, bytes_of_string(signatures[i]))) {
+            return true;
+        }
+    }
+    /* A skippable frame of zstd. */
+    return bytes_starts_with(bytes_slice(content, 1, content.size), BYTES_LITERAL("\x2a\x4d\x18"));
+}
+
+/* A block of zeros ends an archive, and so is an empty one, whatever follows. */
+bool layer_may_be_archive(struct bytes beginning)
+{
+    static const uint8_t zeros[TAR_BLOCK];
+
+    return bytes_starts_with(bytes_of(zeros, sizeof zeros), bytes_slice(beginning, 0, TAR_BLOCK)) ||
+           is_compressed(beginning) ||
+           (beginning.size >= TAR_BLOCK && is_tar_header(beginning.data));
+}
+
+/* A partial pull skips the start, and looks for the table of contents of eStargz or zstd:chunked,
+ * whose footer has a NUL. Texts may have a form feed, but never a NUL. */
 bool attached_layer_is_text(struct bytes content)
 {
     for (size_t i = 0; i < content.size && i < TAR_BLOCK; i++) {
@@ -40,7 +62,5 @@ bool attached_layer_is_text(struct bytes content)
             return false;
         }
     }
-    return bytes_find(content, '\0') < 0 && !bytes_starts_with(content, BYTES_LITERAL("BZh")) &&
-           !bytes_starts_with(content, BYTES_LITERAL("\x28\xb5\x2f\xfd")) &&
-           (content.size < TAR_BLOCK || !is_tar_header(content.data));
+    return content.size == 0 || (bytes_find(content, '\0') < 0 && !layer_may_be_archive(content));
 }

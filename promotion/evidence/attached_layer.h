@@ -8,4 +8,8 @@
  * and may decrypt a layer first, so all binary content counts as an archive. */
 bool attached_layer_is_text(struct bytes content);
 
+/* False if no container engine can unpack a layer with this beginning, unless its media type says
+ * that it is encrypted. beginning: at least 512 bytes, or the whole layer. */
+bool layer_may_be_archive(struct bytes beginning);
+
 #endif

@@ -13,6 +13,7 @@
 #include "promotion/evidence/payload.h"
 #include "promotion/evidence/private.h"
 #include "promotion/evidence/refusal.h"
+#include "promotion/evidence/sbom.h"
 #include "promotion/evidence/source.h"
 #include "promotion/evidence/statement.h"
 #include "promotion/reports/scan_report.h"
@@ -270,26 +271,25 @@ static void set_licenses(json_t *item, struct bytes licenses)
 }
 
 /* json_span_check() limits the depth. */
-static void add_components(struct reader *reader, struct bytes components)
+static void add_component(struct reader *reader, struct bytes component)
 {
     enum { TYPE, NAME, VERSION, LICENSES, PURL, COMPONENTS, N };
     static const char *const keys[N + 1] = {"type",     "name", "version",
                                             "licenses", "purl", "components"};
+    struct bytes members[N];
+    json_t *item = NULL;
 
-    for (struct bytes component = BYTES_NONE; json_span_next(components, &component);) {
-        struct bytes members[N];
-        json_t *item = NULL;
-
-        json_span_members(component, keys, members);
-        if (!is_text(members[TYPE], "file")) {
-            item = item_of_spans(reader, members[NAME], members[VERSION]);
-        }
-        if (item != NULL) {
-            set_licenses(item, members[LICENSES]);
-            set_purl(item, members[PURL]);
-            add_item(reader, item);
-        }
-        add_components(reader, members[COMPONENTS]);
+    json_span_members(component, keys, members);
+    if (!is_text(members[TYPE], "file")) {
+        item = item_of_spans(reader, members[NAME], members[VERSION]);
+    }
+    if (item != NULL) {
+        set_licenses(item, members[LICENSES]);
+        set_purl(item, members[PURL]);
+        add_item(reader, item);
+    }
+    for (struct bytes part = BYTES_NONE; json_span_next(members[COMPONENTS], &part);) {
+        add_component(reader, part);
     }
 }
 
@@ -301,7 +301,12 @@ static void read_cyclonedx(struct reader *reader, struct bytes metadata, struct 
     if (json_span_next(tools, &tool) || json_span_next(json_span_at(tools, "components"), &tool)) {
         set_fact(reader, "tool", tool, "name");
     }
-    add_components(reader, components);
+    if (is_text(json_span_at(metadata, "component.type"), SBOM_MODEL_TYPE)) {
+        add_component(reader, json_span_at(metadata, "component"));
+    }
+    for (struct bytes component = BYTES_NONE; json_span_next(components, &component);) {
+        add_component(reader, component);
+    }
 }
 
 static enum error read_sbom(struct reader *reader, struct bytes document, struct refusal *refusal)

@@ -216,8 +216,9 @@ static void read_cyclonedx(struct sbom *sbom, const json_t *document, json_t *de
 
     sbom->files = json_array();
     read_components(sbom, json_object_get(document, "components"));
-    /* The subject of the SBOM, which alone is not a list of packages. */
-    if (own != NULL && sbom->n > 0) {
+    /* The subject of the SBOM, which alone is not a list of packages, unless it is a model. */
+    if (own != NULL &&
+        (sbom->n > 0 || bytes_equal_string(json_member_bytes(own, "type"), SBOM_MODEL_TYPE))) {
         read_component(sbom, own);
     }
     if (json_array_size(sbom->files) > 0) {

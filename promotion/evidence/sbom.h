@@ -10,6 +10,8 @@
 
 struct refusal;
 
+#define SBOM_MODEL_TYPE "machine-learning-model" /* A type of component in CycloneDX. */
+
 /* Read an SBOM, SPDX 2 or CycloneDX, given as JSON or as a string that holds the JSON. */
 enum error report_sbom(const json_t *document, json_t *details, struct refusal *refusal);
 /* True for the predicate types of SBOMs, in any version. */

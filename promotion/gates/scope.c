@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
 #include "base/text/field_name.h"
@@ -11,6 +12,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 
 #include <string.h>
@@ -24,10 +26,11 @@ static enum error check_name(const char *name, const char *place, struct reason 
                                             "application/vnd.docker.distribution."};
 
     if (strcmp(name, ARTIFACT_IMAGE) != 0 && strcmp(name, "chart") != 0 &&
+        strcmp(name, ARTIFACT_MODEL) != 0 &&
         (strchr(name, '/') == NULL || strpbrk(name, "* ") != NULL)) {
         return fail(why, ERROR_INVALID,
-                    "%s: %s: \"%.64s\" is not a kind of artifact; write image, chart, or a whole "
-                    "artifact type such as application/vnd.wasm.config.v0+json",
+                    "%s: %s: \"%.64s\" is not a kind of artifact; write image, chart, model, or a "
+                    "whole artifact type such as application/vnd.wasm.config.v0+json",
                     place, field_name("appliesTo"), name);
     }
     for (size_t i = 0; i < sizeof of_images / sizeof of_images[0]; i++) {
@@ -44,6 +47,7 @@ enum error scope_parse(const struct gate_document *document, struct gate *gate, 
 {
     enum error error = document_list(document->object, document->place, "appliesTo",
                                      "kinds of artifacts, such as image", &gate->applies_to, why);
+    unsigned level;
 
     if (error != OK || gate->applies_to == NULL) {
         return error;
@@ -55,7 +59,8 @@ enum error scope_parse(const struct gate_document *document, struct gate *gate, 
     for (size_t i = 0; i < gate->n_parts; i++) {
         gate->parts[i].applies_to = gate->applies_to;
     }
-    gate->level = gate->level > LEVEL_8 ? gate->level : LEVEL_8;
+    level = json_list_has(gate->applies_to, BYTES_LITERAL(ARTIFACT_MODEL)) ? LEVEL_12 : LEVEL_8;
+    gate->level = gate->level > level ? gate->level : level;
     return error;
 }
 

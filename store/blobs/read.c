@@ -227,6 +227,30 @@ static enum error load_checked(struct blob_store *store, const struct digest *di
     return error;
 }
 
+enum error blob_load_beginning(struct blob_store *store, const struct digest *digest, size_t size,
+                               struct buffer *out, struct reason *why)
+{
+    uint64_t whole = 0;
+    enum error error;
+    size_t n = 0;
+    int fd = -1;
+
+    buffer_init(out, size);
+    error = blob_open(store, digest, &fd, &whole, why);
+    if (error != OK) {
+        return error;
+    }
+    buffer_reserve(out, size);
+    if (durable_read_at(fd, out->data, size, 0, &n, why) != OK) {
+        error = blob_unread(store, digest, fd, errno, why);
+    } else if (n < size) {
+        error = fail(why, ERROR_INVALID, "blob has fewer than %zu bytes", size);
+    }
+    buffer_set_size(out, error == OK ? n : 0);
+    close(fd);
+    return error;
+}
+
 enum error blob_load(struct blob_store *store, const struct digest *digest, size_t limit,
                      struct buffer *out, struct reason *why)
 {

@@ -29,6 +29,10 @@ bool blob_file_has_size(const char *path, uint64_t size);
 enum error blob_load(struct blob_store *store, const struct digest *digest, size_t limit,
                      struct buffer *out, struct reason *why);
 
+/* Read the first size bytes of a blob, which cannot be checked against its digest. */
+enum error blob_load_beginning(struct blob_store *store, const struct digest *digest, size_t size,
+                               struct buffer *out, struct reason *why);
+
 /* Hash an open file to its end, and compute its chunk sums (NULL: do not). After an error, errno is
  * that of the read. */
 enum error blob_hash_file(int fd, enum digest_algorithm algorithm, struct digest *out,

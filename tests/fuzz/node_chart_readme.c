@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/api/lists/chart_files.h"
+#include "node/content/chart_archive.h"
 #include "tests/lib/gzip.h"
 #include "tests/lib/tar_entry.h"
 
@@ -24,6 +25,11 @@ static void read_files(struct bytes archive)
     buffer_clear(&out);
     error = chart_values_read(archive, README_MAX, &out, NULL);
     CHECK(error == OK || error == ERROR_NOT_FOUND || error == ERROR_INVALID);
+    CHECK(buffer_status(&out) == OK);
+    buffer_clear(&out);
+    error = archive_read_first_file(archive, README_MAX, &out);
+    CHECK(error == OK || error == ERROR_NOT_FOUND || error == ERROR_INVALID ||
+          error == ERROR_TOO_LARGE);
     CHECK(buffer_status(&out) == OK);
     buffer_release(&out);
 }

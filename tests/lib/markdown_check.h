@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
+#include "node/api/lists/front_matter.h"
 #include "node/api/lists/markdown.h"
 
 #include <strings.h>
@@ -30,6 +31,17 @@ static inline size_t markdown_check_tree(const json_t *tree, size_t depth)
     return n;
 }
 
+static inline void front_matter_check(struct bytes whole)
+{
+    struct bytes text = whole, yaml = front_matter_take(&text);
+    json_t *licenses = front_matter_licenses(yaml);
+
+    CHECK(bytes_ends_with(whole, text));
+    CHECK(yaml.size == 0 ? text.size == whole.size : yaml.size + text.size < whole.size);
+    CHECK(licenses == NULL || json_is_string(json_array_get(licenses, 0)));
+    json_decref(licenses);
+}
+
 /* Returns whether the text was cut. */
 static inline bool markdown_check(struct bytes text)
 {
@@ -44,6 +56,7 @@ static inline bool markdown_check(struct bytes text)
     CHECK(buffer_status(&written) == OK);
     buffer_release(&written);
     json_decref(document);
+    front_matter_check(text);
     return is_cut;
 }
 

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "node/access/decision.h"
 #include "node/api/image_digest.h"
+#include "node/api/lists/artifact_files.h"
 #include "node/api/lists/image_differences.h"
 #include "node/api/lists/image_view.h"
 #include "node/api/lists/scan_reader.h"
@@ -27,19 +28,22 @@
 #include "promotion/scans/image_scan.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* GET /repositories/{name}/images/{digest}: the catalog's facts, then the config of the image and
- * of the one it is compared with. A config that no node can provide now is left out. At last the
- * vulnerabilities, whose blobs may have to be loaded. */
+ * of the one it is compared with, and for an artifact the names of its files. What no node can
+ * provide now is left out. At last the vulnerabilities, whose blobs may have to be loaded. */
 
 struct request {
     struct exchange *exchange;
     struct image_view images[2]; /* The image, and the one it is compared with. */
     struct pullable configs[2];  /* Theirs; algorithm 0: none to show. */
     size_t n, next;
+    bool wants_files; /* The first one is an artifact whose manifest was not loaded yet. */
     struct manifest_load load;
     struct digest digest;       /* The digest of the first image. */
     struct scan_reader *reader; /* NULL: its vulnerabilities were not asked for. */
@@ -112,6 +116,8 @@ static enum error add_image(struct request *request, struct catalog_txn *txn,
             image_version_json(&(struct tags_view){txn, &access, repository}, &digest));
         if (request->n == 0) {
             request->digest = digest;
+            request->wants_files =
+                strcmp(json_member_string(view->document, "kind"), ARTIFACT_IMAGE) != 0;
         }
         request->n++;
     }
@@ -252,15 +258,32 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
     load_next(request);
 }
 
+static void manifest_loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
+{
+    struct request *request = load->data;
+
+    if (error == OK) {
+        artifact_files_name(content, json_object_get(request->images[0].document, "layers"));
+    }
+    load_next(request);
+}
+
 static void load_next(struct request *request)
 {
     struct exchange *exchange = request->exchange;
 
+    request->load.data = request;
+    if (request->wants_files) {
+        request->wants_files = false;
+        manifest_load_start(exchange_worker(exchange), &request->load,
+                            exchange_parameter(exchange, "name"), &request->digest,
+                            manifest_loaded_cb);
+        return;
+    }
     while (request->next < request->n && request->configs[request->next].digest.algorithm == 0) {
         request->next++;
     }
     if (request->next < request->n) {
-        request->load.data = request;
         pullable_load_start(exchange_worker(exchange), &request->load,
                             &request->configs[request->next], IMAGE_CONFIG_MAX, loaded_cb);
         return;

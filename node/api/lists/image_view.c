@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/platform.h"
+#include "node/api/lists/artifact_files.h"
 #include "node/api/lists/chart_version.h"
 #include "node/http/handler/image_tags.h"
 #include "promotion/record/image_walk.h"
@@ -15,7 +16,8 @@
 
 #include <string.h>
 
-#define COMMIT_LABEL "org.opencontainers.image.revision"
+#define COMMIT_LABEL   "org.opencontainers.image.revision"
+#define LICENSES_LABEL "org.opencontainers.image.licenses"
 
 /* --- platforms -------------------------------------------------------------------------------- */
 
@@ -175,9 +177,11 @@ static void describe(struct catalog_txn *txn, struct bytes repository, const str
                   choosing->platform[0] != '\0' ? json_string(choosing->platform) : json_null(),
                   "bytes", (json_int_t)bytes, "layers", layers, "config", "commit", commit);
     json_object_update_new(out->document,
-                           json_pack("{s:o, s:o*}", "type",
-                                     json_of_text(artifact_kind(txn, repository, digest)),
-                                     "chart_version", chart_version_json(txn, repository, digest)));
+                           json_pack("{s:o, s:s, s:[O*], s:o*}", "type",
+                                     json_of_text(artifact_kind(txn, repository, digest)), "kind",
+                                     artifact_kind_name(txn, repository, digest), "licenses",
+                                     json_object_get(annotations, LICENSES_LABEL), "chart_version",
+                                     chart_version_json(txn, repository, digest)));
 }
 
 enum error image_view_make(struct catalog_txn *txn, struct bytes repository,
@@ -312,6 +316,8 @@ static void add_commands(const json_t *layers, const json_t *history)
 
 void image_view_add_config(struct image_view *view, struct bytes config)
 {
+    const bool is_model =
+        bytes_equal_string(json_member_bytes(view->document, "kind"), ARTIFACT_MODEL);
     const json_t *settings;
     const char *commit;
     json_t *root = NULL, *labels;
@@ -319,8 +325,11 @@ void image_view_add_config(struct image_view *view, struct bytes config)
     if (json_parse_foreign(config, IMAGE_CONFIG_MAX, IMAGE_CONFIG_VALUES_MAX, &root, NULL) != OK) {
         return;
     }
-    /* The config of a chart or another artifact. */
-    if (!json_is_object(json_object_get(root, "rootfs"))) {
+    if (is_model) {
+        model_licenses_add(root, json_object_get(view->document, "licenses"));
+    }
+    /* The config of a chart or another artifact has no rootfs, but that of Docker's models has. */
+    if (is_model || !json_is_object(json_object_get(root, "rootfs"))) {
         json_decref(root);
         return;
     }

@@ -31,7 +31,8 @@ void image_view_release(struct image_view *view);
  * image. */
 json_t *image_view_commit(struct catalog_txn *txn, struct bytes repository,
                           const struct digest *digest, json_t **platforms);
-/* Add the contents of its config. Anything but an image config is ignored. */
+/* Add the contents of its config. That of a model gives only its licenses, and others than an
+ * image's are ignored. */
 void image_view_add_config(struct image_view *view, struct bytes config);
 /* The platform that a config names, such as "linux/arm64", or JSON null. The caller owns it. */
 json_t *image_config_platform(struct bytes config);

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
+#include "node/api/lists/artifact_files.h"
 #include "node/api/lists/chart_files.h"
 #include "node/api/lists/featured.h"
 #include "node/api/lists/markdown.h"
@@ -12,6 +13,7 @@
 #include "node/api/lists/readme_cache.h"
 #include "node/api/lists/tagged.h"
 #include "node/content/background_read.h"
+#include "node/content/manifest_load.h"
 #include "node/core/worker.h"
 #include "node/http/background.h"
 #include "node/http/exchange.h"
@@ -20,17 +22,19 @@
 #include "node/http/response.h"
 #include "promotion/record/attachment.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* GET /repositories/{name}/readme: the text that is attached to the featured image (featured.h), or
- * else packed in it if it is a Helm chart. Otherwise the text attached to the newest image that has
- * one, so that a push without it does not hide it, or else the featured image's description. With
- * ?digest=, only that image is asked. */
+ * else packed in it if it is a Helm chart or another artifact. Otherwise the text attached to the
+ * newest image that has one, so that a push without it does not hide it, or else the featured
+ * image's description. With ?digest=, only that image is asked. */
 
 constexpr unsigned IMAGES_MAX = 100;    /* The newest tags, whose images are asked. */
 constexpr unsigned EXAMINED_MAX = 5000; /* Tags and referrers. */
@@ -49,9 +53,11 @@ struct request {
     enum format format;               /* The file's format; FORMAT_NONE: there is no file. */
     struct buffer text;               /* The description. */
     struct reason attachment_problem; /* Why a README was passed over; empty if none was. */
-    /* The archive of the first chart is tried before the file and the text above. */
-    json_t *chart_source; /* NULL: there is no archive to try. */
-    struct pullable chart;
+    /* What is packed in the first image is tried before the file and the text above. */
+    json_t *packed_source;  /* NULL: there is nothing to try, or no longer. */
+    struct pullable packed; /* A chart's archive, or else the artifact's manifest. */
+    bool is_chart;
+    struct manifest_load load;
     struct reason chart_problem; /* Why its README could not be read; empty if there is none. */
     /* The content that is being read. */
     struct digest digest;
@@ -66,7 +72,7 @@ static void request_free(void *data)
     struct request *request = data;
 
     json_decref(request->source);
-    json_decref(request->chart_source);
+    json_decref(request->packed_source);
     buffer_release(&request->text);
     buffer_release(&request->readme.json);
     free(request);
@@ -188,14 +194,19 @@ static void find_description(struct search *search, struct bytes tag, const stru
     }
 }
 
-static void find_chart(struct search *search, struct bytes tag, const struct pullable *image)
+static void find_packed(struct search *search, struct bytes tag, const struct pullable *image)
 {
     struct request *request = search->request;
+    const char *kind = artifact_kind_name(search->txn, search->repository, &image->digest);
 
-    if (chart_archive_find(exchange_worker(request->exchange), search->txn, search->repository,
-                           &image->manifest, &request->chart, &request->chart_problem) == OK) {
-        request->chart_source = source_json(tag, &image->digest, NULL);
-        json_object_set_new(request->chart_source, "is_packed", json_true());
+    request->is_chart = strcmp(kind, "chart") == 0;
+    request->packed = *image;
+    if (request->is_chart ? chart_archive_find(exchange_worker(request->exchange), search->txn,
+                                               search->repository, &image->manifest,
+                                               &request->packed, &request->chart_problem) == OK
+                          : strcmp(kind, ARTIFACT_IMAGE) != 0) {
+        request->packed_source = source_json(tag, &image->digest, NULL);
+        json_object_set_new(request->packed_source, "is_packed", json_true());
     }
 }
 
@@ -212,7 +223,7 @@ static void ask_image(struct search *search, struct bytes tag, const struct dige
     }
     find_attached(search, tag, digest);
     if (search->n_images == 1 && search->request->format == FORMAT_NONE) {
-        find_chart(search, tag, &image);
+        find_packed(search, tag, &image);
     }
 }
 
@@ -303,12 +314,13 @@ static void use_readme(struct request *request)
 {
     struct bytes document = buffer_view(&request->readme.json);
 
-    if (request->kind != README_CHART) {
+    if (request->packed_source == NULL) {
         respond(request, request->source, document);
     } else if (document.size > 0) {
-        respond(request, request->chart_source, document);
+        respond(request, request->packed_source, document);
     } else {
-        request->chart_problem = request->readme.chart_problem;
+        *(request->is_chart ? &request->chart_problem : &request->attachment_problem) =
+            request->readme.problem;
         buffer_release(&request->readme.json);
         read_found(request);
     }
@@ -371,6 +383,8 @@ static void read_content(struct request *request, enum readme_kind kind,
 
 static void read_found(struct request *request)
 {
+    json_decref(request->packed_source);
+    request->packed_source = NULL;
     if (request->format != FORMAT_NONE) {
         read_content(request, request->format == FORMAT_PLAIN ? README_PLAIN : README_MARKDOWN,
                      &request->file);
@@ -379,6 +393,41 @@ static void read_found(struct request *request)
     } else {
         respond(request, request->source,
                 BYTES_LITERAL("{\"is_cut\":false,\"text\":\"\",\"tree\":[]}"));
+    }
+}
+
+static bool find_layer(struct request *request, const struct digest *digest, struct pullable *out)
+{
+    struct catalog_txn txn;
+    const struct search search = {request, &txn, exchange_parameter(request->exchange, "name")};
+    bool is_found;
+
+    catalog_read(exchange_worker(request->exchange)->catalog, &txn);
+    is_found = may_pull(&search, PULLABLE_BLOB, digest, out);
+    catalog_read_end(&txn);
+    if (is_found && out->blob.size > README_FILE_MAX) {
+        reason_set(&request->attachment_problem, "README.md is larger than the limit of %zu MiB",
+                   README_FILE_MAX >> 20);
+        return false;
+    }
+    return is_found;
+}
+
+static void manifest_loaded_cb(struct manifest_load *load, enum error error, struct bytes content)
+{
+    struct request *request = load->data;
+    struct pullable layer;
+    struct digest digest;
+    bool is_archive;
+
+    if (error != OK) {
+        exchange_fail(request->exchange, error, NULL);
+        exchange_release(request->exchange);
+    } else if (artifact_files_find_readme(content, &digest, &is_archive) &&
+               find_layer(request, &digest, &layer)) {
+        read_content(request, is_archive ? README_ARCHIVE : README_MARKDOWN, &layer);
+    } else {
+        read_found(request);
     }
 }
 
@@ -411,10 +460,14 @@ static void answer(struct exchange *exchange)
         request->source = json_null();
     }
     exchange_hold(exchange);
-    if (request->chart_source != NULL) {
-        read_content(request, README_CHART, &request->chart);
-    } else {
+    if (request->packed_source == NULL) {
         read_found(request);
+    } else if (request->is_chart) {
+        read_content(request, README_CHART, &request->packed);
+    } else {
+        request->load.data = request;
+        pullable_load_start(worker, &request->load, &request->packed, MANIFEST_SIZE_MAX,
+                            manifest_loaded_cb);
     }
 }
 

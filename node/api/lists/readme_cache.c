@@ -5,8 +5,10 @@
 #include "base/log.h"
 #include "base/plain_text.h"
 #include "node/api/lists/chart_files.h"
+#include "node/api/lists/front_matter.h"
 #include "node/api/lists/markdown.h"
 #include "node/api/lists/markdown_process.h"
+#include "node/content/chart_archive.h"
 
 #include <string.h>
 
@@ -14,7 +16,7 @@ constexpr size_t RESULT_MAX =
     README_CACHE_BYTES; /* The limits of markdown.h keep a result far smaller. */
 
 struct cached {
-    struct reason chart_problem;
+    struct reason problem;
     size_t size;
     uint8_t json[];
 };
@@ -41,7 +43,7 @@ bool readme_cache_find(const struct digest *digest, enum readme_kind kind, struc
     }
     buffer_init(&out->json, RESULT_MAX);
     buffer_append(&out->json, bytes_of(cached->json, cached->size));
-    out->chart_problem = cached->chart_problem;
+    out->problem = cached->problem;
     cache_value_release(cached);
     return true;
 }
@@ -51,7 +53,7 @@ static void keep(const struct digest *digest, enum readme_kind kind, const struc
     struct cached *cached = cache_value_new(sizeof *cached + readme->json.size, NULL);
     uint8_t name[1 + DIGEST_RAW_MAX];
 
-    cached->chart_problem = readme->chart_problem;
+    cached->problem = readme->problem;
     cached->size = readme->json.size;
     memcpy(cached->json, buffer_string(&readme->json), cached->size);
     cache_add(cache_shared(&readmes), key_of(digest, kind, name), cached, 0);
@@ -68,7 +70,10 @@ static bool write_document(struct bytes text, bool is_plain, struct buffer *out)
     if (is_plain) {
         document = markdown_json(text, true);
     } else {
+        json_t *licenses = front_matter_licenses(front_matter_take(&text));
+
         error = markdown_parse_apart(text, &document, &why);
+        json_object_update_new(document, json_pack("{s:o*}", "licenses", licenses));
     }
     if (error != OK) {
         json_object_set_new(document, "markdown_problem", json_string(why.text));
@@ -88,11 +93,16 @@ void readme_make(const struct digest *digest, enum readme_kind kind, struct byte
 
     digest_format(digest, name);
     LOG_DEBUG("reading the README in %s", name);
-    out->chart_problem.text[0] = '\0';
+    out->problem.text[0] = '\0';
     buffer_init(&out->json, RESULT_MAX);
     buffer_init(&text, 2 * README_FILE_MAX); /* UTF-16 may grow as UTF-8. */
     if (kind == README_CHART) {
-        error = chart_readme_read(content, README_FILE_MAX, &text, &is_plain, &out->chart_problem);
+        error = chart_readme_read(content, README_FILE_MAX, &text, &is_plain, &out->problem);
+    } else if (kind == README_ARCHIVE) {
+        error = archive_read_first_file(content, README_FILE_MAX, &text);
+        if (error != OK) {
+            reason_set(&out->problem, "its layer is not a tar archive, either plain or with gzip");
+        }
     } else {
         buffer_append(&text, content);
     }

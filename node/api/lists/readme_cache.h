@@ -12,13 +12,14 @@
 constexpr size_t README_FILE_MAX = 1024 * 1024;
 constexpr size_t README_CACHE_BYTES = 4 * 1024 * 1024;
 
-enum readme_kind { README_PLAIN, README_MARKDOWN, README_CHART };
+enum readme_kind { README_PLAIN, README_MARKDOWN, README_CHART, README_ARCHIVE };
 
 struct readme {
-    /* A JSON object with "text", "tree", "is_cut" and perhaps "markdown_problem", as in the schema
-     * Readme of docs/openapi.yaml. It is empty for a chart without a readable README. */
+    /* A JSON object with "text", "tree", "is_cut" and perhaps "markdown_problem" and "licenses", as
+     * in the schema Readme of docs/openapi.yaml. It is empty for a chart or an archive without a
+     * readable README. */
     struct buffer json;
-    struct reason chart_problem; /* Why a chart could not be read; otherwise empty. */
+    struct reason problem; /* Why that could not be read; otherwise empty. */
 };
 
 /* Copies a cached result to out, whose buffer the caller releases. False: there is none. */

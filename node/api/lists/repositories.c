@@ -63,15 +63,6 @@ struct listing {
 
 /* --- an entry --------------------------------------------------------------------------------- */
 
-static struct bytes kind_of(struct catalog_txn *txn, struct bytes name, const struct digest *digest)
-{
-    struct bytes type = artifact_kind(txn, name, digest);
-
-    return bytes_equal_string(type, ARTIFACT_IMAGE)   ? type
-           : bytes_equal_string(type, ARTIFACT_CHART) ? BYTES_LITERAL("chart")
-                                                      : BYTES_LITERAL("artifact");
-}
-
 /* NULL: it has none. */
 static json_t *description_of(const struct listing *listing, struct bytes name,
                               const struct digest *digest)
@@ -137,7 +128,7 @@ static json_t *repository_json(struct listing *listing, const struct repository_
                        access_view_may(&listing->access, ACTION_PROMOTE, name), "may_push",
                        may_write(listing, ACTION_PUSH, name), "may_delete",
                        may_write(listing, ACTION_DELETE, name), "kind",
-                       has_tag ? json_of_text(kind_of(txn, name, &digest)) : json_null(),
+                       has_tag ? json_string(artifact_kind_name(txn, name, &digest)) : json_null(),
                        "description", has_tag ? description_of(listing, name, &digest) : NULL,
                        "pulls", (json_int_t)row->values[COLUMN_PULLS], "pulled",
                        stamp_json(txn, row->values[COLUMN_PULLED]));
@@ -183,7 +174,7 @@ static bool is_wanted(const struct listing *listing, struct bytes name)
            access_view_may(&listing->access, ACTION_PULL, name) &&
            (listing->kind.size == 0 ||
             (newest_digest(listing->txn, name, &digest) &&
-             bytes_equal(kind_of(listing->txn, name, &digest), listing->kind)));
+             bytes_equal_string(listing->kind, artifact_kind_name(listing->txn, name, &digest))));
 }
 
 static void examine(struct listing *listing, const struct newest_place *place)
@@ -341,8 +332,8 @@ static enum error read_filters(struct api_call *call, struct listing *listing)
                     "folder must be the first parts of a repository's name, or / for the top");
     }
     if (kind.size > 0 && !bytes_equal_string(kind, "image") && !bytes_equal_string(kind, "chart") &&
-        !bytes_equal_string(kind, "artifact")) {
-        return fail(call->why, ERROR_INVALID, "kind must be image, chart or artifact");
+        !bytes_equal_string(kind, "model") && !bytes_equal_string(kind, "artifact")) {
+        return fail(call->why, ERROR_INVALID, "kind must be image, chart, model or artifact");
     }
     return OK;
 }

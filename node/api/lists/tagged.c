@@ -171,6 +171,7 @@ void image_measures_add(struct catalog_txn *txn, struct bytes repository,
         json_array_clear(measured.platforms); /* A part of them would mislead. */
     }
     json_object_set_new(object, "type", json_of_text_or_null(type));
+    json_object_set_new(object, "kind", json_string(artifact_kind_name(txn, repository, digest)));
     json_object_set_new(object, "bytes",
                         is_whole ? json_integer((json_int_t)measured.bytes) : json_null());
     json_object_set_new(object, "platforms", measured.platforms);

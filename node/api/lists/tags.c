@@ -71,8 +71,10 @@ static bool has_type(struct listing *listing, struct bytes name)
 
     return listing->type.size == 0 ||
            (catalog_tag(listing->txn, listing->repository, name, &tag) == OK &&
-            text_contains(artifact_kind(listing->txn, listing->repository, &tag.digest),
-                          listing->type));
+            (text_contains(artifact_kind(listing->txn, listing->repository, &tag.digest),
+                           listing->type) ||
+             bytes_equal_string(listing->type, artifact_kind_name(listing->txn, listing->repository,
+                                                                  &tag.digest))));
 }
 
 /* The time that orders the tag; null if it is not known for sure. */

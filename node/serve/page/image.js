@@ -42,7 +42,7 @@ export const image = {
         const values = query.tab === 'values' && found.type === CHART_TYPE && await loadValues(found);
 
         found.hasSbom = found.type !== 'image' && await hasSbom(found);
-        found.readme = query.tab === 'readme' && await loadImageReadme(found);
+        found.readme = (query.tab === 'readme' || found.kind === 'model') && await loadImageReadme(found);
 
         if (me?.isVisitor) { /* Stages, promotions and holds need a login. */
             return {found, known: null, holders: [], waiting: [], attached, list, values};
@@ -113,7 +113,8 @@ function imageOverview({found, known, holders, tag}, place) {
             holders.length > 0 && h('p', {class: 'after'}, 'Runs in ', holders.map((one) => mark('place', one)))),
         h('div', {class: known && 'columns'},
             section('Contents', contents(found, place)),
-            known && section('Checks and evidence', knowledge(known, name, place)))];
+            known && section('Checks and evidence', knowledge(known, name, place))),
+        found.readme?.source && section('Model card', imageReadmeTab(found))];
 }
 
 function platformChoices(found, place) {
@@ -183,11 +184,13 @@ const OCI = 'org.opencontainers.image.';
 function contents(found, place) {
     const {[`${OCI}revision`]: revision, ...labels} = {...found.config?.labels, ...found.annotations};
     const source = labels[`${OCI}source`], platform = found.platform ?? found.config?.platform;
+    const licenses = found.licenses.length > 0 ? found.licenses : found.readme?.licenses;
 
     return [
         platformChoices(found, place),
-        found.layers.length > 0 && table(['created by', 'size', 'layer'], found.layers.map((layer) =>
-            [code(layer.command ?? 'unknown'), bytes(layer.bytes), code(short(layer.digest), layer.digest)])),
+        found.layers.length > 0 && table([found.kind === 'image' ? 'created by' : 'file', 'size', 'layer'],
+            found.layers.map((layer) => [code(layer.file ?? layer.command ?? 'unknown'), bytes(layer.bytes),
+                code(short(layer.digest), layer.digest)])),
         facts(
             platform && ['Platform', platform],
             (found.commit ?? revision) && ['Commit', commitLink(source, found.commit ?? revision)],
@@ -197,7 +200,7 @@ function contents(found, place) {
             found.config?.entrypoint && ['Entrypoint', code(found.config.entrypoint.join(' '))],
             found.config?.command && ['Command', code(found.config.command.join(' '))],
             found.config?.ports.length > 0 && ['Ports', found.config.ports.join(', ')],
-            ...Object.entries(labels).map(([key, value]) =>
+            ...Object.entries({...labels, ...licenses && {[`${OCI}licenses`]: licenses.join(', ')}}).map(([key, value]) =>
                 [key.replace(OCI, ''), outside(value, value)]))
     ];
 }

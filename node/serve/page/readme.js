@@ -30,7 +30,7 @@ export function readmePart(name, found, attachTo) {
             attach && [h('p', {}, 'You can attach a README to an image of this repository:'), attach]);
     }
     const {source: {tag, digest, attachment, is_packed: isPacked}, tree, is_cut: isCut} = found;
-    const origin = isPacked ? 'This README is packed in the chart '
+    const origin = isPacked ? 'This README is packed in '
         : attachment ? 'This README is attached to ' : 'This is the description of ';
 
     return [

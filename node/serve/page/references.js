@@ -6,6 +6,8 @@ import {path} from './elements.js';
 import {breakable, short} from './formats.js';
 
 export const CHART_TYPE = 'application/vnd.cncf.helm.config.v1+json';
+/** @type {Object<string, string>} */
+export const KIND_NAMES = {chart: 'Helm chart', model: 'Model', artifact: 'Artifact'};
 
 /**
  * Splits "dev/shop/web@sha256:.." or "dev/shop/web:1.4" into its two parts; without a tag, the second is empty.

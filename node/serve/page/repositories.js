@@ -7,13 +7,14 @@ import {empty, h, heading, nextPage, path, showControls, sortedHead, table, tabs
 import {ago, bytes, count, moment} from './formats.js';
 import {icon} from './icons.js';
 import {loadFilledPage} from './paging.js';
+import {KIND_NAMES} from './references.js';
 import {DESCRIPTION_LABEL} from './repository.js';
 import {versionLines} from './versions.js';
 import {me} from './visit.js';
 
 export const DRILL_REPOSITORY = 'caisson/drill'; /* A search, or the address of its folder, still finds it. */
 const BROWSE_TABS = [['folders', 'Folders'], ['all', 'All repositories']];
-const REPOSITORY_KINDS = [['', 'Any kind'], ['image', 'Images'], ['chart', 'Helm charts'],
+const REPOSITORY_KINDS = [['', 'Any kind'], ['image', 'Images'], ['chart', 'Helm charts'], ['model', 'Models'],
     ['artifact', 'Other artifacts']];
 
 /* What is typed in the filter is looked for at any depth. */
@@ -167,7 +168,7 @@ function labelDescription(name, digest) {
 
 function repositoryRow(entry, place) {
     const {name, kind, description, newest, pipeline, stage: stageName} = entry;
-    const about = [kind === 'chart' && 'Helm chart', kind === 'artifact' && 'Artifact', description].filter(Boolean);
+    const about = [KIND_NAMES[kind], description].filter(Boolean);
 
     return [
         [icon({chart: 'chart', artifact: 'file'}[kind] ?? 'image'),

@@ -5,7 +5,7 @@ import {address, link} from './addresses.js';
 import {folded} from './controls.js';
 import {h, mark, table} from './elements.js';
 import {ago, breakable, bytes, code, count, moment, short} from './formats.js';
-import {CHART_TYPE, imageAddress} from './references.js';
+import {imageAddress, KIND_NAMES} from './references.js';
 import {tagSelector, withSelection} from './tag_selection.js';
 import {scanSummary} from './vulnerabilities.js';
 
@@ -59,7 +59,7 @@ function tagLine(name, entry, about) {
 }
 
 function imageCells(name, {digest, type, since, by, bytes: size, platforms, places, vulnerabilities: scan,
-    is_quarantined: isQuarantined}) {
+    kind, is_quarantined: isQuarantined}) {
     /* Nearly every image of a stage that accepts pushes is a replaced one of that stage. */
     const stages = places.filter((one) => one.stage && (one.repository !== name || one.state !== 'replaced'))
         .sort((a, b) => a.pipeline.localeCompare(b.pipeline) || a.position - b.position);
@@ -71,7 +71,7 @@ function imageCells(name, {digest, type, since, by, bytes: size, platforms, plac
         'also in': copies.length > 0 && [copies.slice(0, COPIES_SHOWN).map(({repository: other}) =>
             h('div', {}, link(imageAddress(other, digest), breakable(other)))),
         copies.length > COPIES_SHOWN && h('small', {}, `and ${copies.length - COPIES_SHOWN} more`)],
-        type: type !== 'image' && (type === CHART_TYPE ? 'Helm chart' : h('code', {}, breakable(type ?? 'unknown'))),
+        type: kind === 'artifact' ? h('code', {}, breakable(type ?? 'unknown')) : KIND_NAMES[kind],
         scan: scan && type === 'image' && scanSummary(scan),
         platforms: type === 'image' && (platforms.length > 0 ? platforms.map((one) => h('div', {}, one))
             : h('span', {class: 'soft'}, 'unknown')),

@@ -38,6 +38,25 @@ struct bytes artifact_kind(struct catalog_txn *txn, struct bytes repository,
     return manifest.artifact_type;
 }
 
+const char *artifact_kind_name(struct catalog_txn *txn, struct bytes repository,
+                               const struct digest *digest)
+{
+    const struct bytes type = artifact_kind(txn, repository, digest);
+    struct manifest_record manifest;
+
+    if (bytes_equal_string(type, ARTIFACT_IMAGE)) {
+        return ARTIFACT_IMAGE;
+    }
+    if (bytes_equal_string(type, ARTIFACT_CHART)) {
+        return "chart";
+    }
+    return catalog_manifest(txn, repository, digest, &manifest) == OK &&
+                   artifact_is_taken_as(&manifest, BYTES_LITERAL(ARTIFACT_MODEL)) &&
+                   !artifact_may_run(&manifest)
+               ? ARTIFACT_MODEL
+               : "artifact";
+}
+
 bool artifact_is_of_kind(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest, struct bytes name)
 {
@@ -83,9 +102,22 @@ bool artifact_is_deployable_part(struct bytes media_type)
            bytes_starts_with(media_type, BYTES_LITERAL("application/vnd.cncf.flux.content."));
 }
 
-bool artifact_is_taken_as(const struct manifest_record *manifest, struct bytes name)
+bool artifact_is_model_file(struct bytes path)
 {
-    uint64_t note = artifact_type_note(type_of_name(name));
+    static const char *const endings[] = {".safetensors", ".gguf", ".onnx",  ".pt",     ".pth",
+                                          ".ckpt",        ".h5",   ".keras", ".tflite", ".mlmodel"};
+
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        if (bytes_ends_with(path, bytes_of_string(endings[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_type(const struct manifest_record *manifest, struct bytes type)
+{
+    uint64_t note = artifact_type_note(type);
     struct reference reference;
 
     REFERENCE_FOR_EACH (reference, manifest) {
@@ -93,7 +125,29 @@ bool artifact_is_taken_as(const struct manifest_record *manifest, struct bytes n
             return true;
         }
     }
-    return bytes_equal(manifest->artifact_type, type_of_name(name));
+    return bytes_equal(manifest->artifact_type, type);
+}
+
+bool artifact_is_taken_as(const struct manifest_record *manifest, struct bytes name)
+{
+    static const char *const of_models[] = {ARTIFACT_MODEL,
+                                            "application/vnd.cncf.model.manifest.v1+json",
+                                            "application/vnd.cncf.model.config.v1+json",
+                                            "application/vnd.cnai.model.config.v1+json",
+                                            "application/vnd.kitops.modelkit.config.v1+json",
+                                            "application/vnd.docker.ai.model.config.v0.1+json",
+                                            "application/vnd.docker.ai.model.config.v0.2+json",
+                                            "application/x-mlmodel"};
+
+    if (!bytes_equal_string(name, ARTIFACT_MODEL)) {
+        return has_type(manifest, type_of_name(name));
+    }
+    for (size_t i = 0; i < sizeof of_models / sizeof of_models[0]; i++) {
+        if (has_type(manifest, bytes_of_string(of_models[i]))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool artifact_has_unknown_config(const struct manifest_record *manifest)

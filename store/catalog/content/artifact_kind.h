@@ -3,14 +3,15 @@
 
 #include "base/bytes.h"
 
-/* What a manifest is: an image, a Helm chart, or another artifact. Retention rules go by it in
- * apply, so a change needs a feature level. */
+/* What a manifest is: an image, a Helm chart, a model, or another artifact. Retention rules go by
+ * it in apply, so a change needs a feature level. */
 
 struct catalog_txn;
 struct digest;
 struct manifest_record;
 
 #define ARTIFACT_IMAGE "image"
+#define ARTIFACT_MODEL "model" /* For machine learning. */
 #define ARTIFACT_CHART "application/vnd.cncf.helm.config.v1+json"
 /* The artifact types of ordinary images: the media types of their configs. */
 #define ARTIFACT_OCI_IMAGE    "application/vnd.oci.image.config.v1+json"
@@ -21,6 +22,9 @@ struct manifest_record;
  * empty: there is no type, or no such manifest. */
 struct bytes artifact_kind(struct catalog_txn *txn, struct bytes repository,
                            const struct digest *digest);
+/* The same for people: "image", "chart", "model" or "artifact". */
+const char *artifact_kind_name(struct catalog_txn *txn, struct bytes repository,
+                               const struct digest *digest);
 /* name: "image", "chart", or a type, which an image has too. */
 bool artifact_is_of_kind(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest, struct bytes name);
@@ -41,7 +45,10 @@ bool artifact_is_chart_part(const char *media_type);
  * has the note of ARTIFACT_DEPLOYABLE, which is no media type. */
 bool artifact_is_deployable_part(struct bytes media_type);
 #define ARTIFACT_DEPLOYABLE "deployable part"
-/* True if the manifest states this type, or has such a note. name: "chart", or a type. */
+/* True for the weights of a model in a plain artifact, by the name of their file. Such a layer has
+ * the note of ARTIFACT_MODEL. */
+bool artifact_is_model_file(struct bytes path);
+/* True if the manifest states this type, or has such a note. name: "chart", "model", or a type. */
 bool artifact_is_taken_as(const struct manifest_record *manifest, struct bytes name);
 /* True if an earlier version stored the manifest without the note of its config. */
 bool artifact_has_unknown_config(const struct manifest_record *manifest);

@@ -15,6 +15,7 @@ TOOLS = pathlib.Path(__file__).resolve().parents[3] / "build" / "tools"
 CONFORMANCE = ("github.com/opencontainers/distribution-spec/conformance", "v0.0.0-20260831232431-97274622c111")
 ORAS = ("oras.land/oras", "v1.3.6", "cmd/oras")
 CRANE = ("github.com/google/go-containerregistry", "v0.22.1", "cmd/crane")
+KITOPS = ("github.com/kitops-ml/kitops", "v1.17.0")
 PEBBLE = ("github.com/letsencrypt/pebble/v2", "v2.10.3", "cmd/pebble")
 FLUX = ("github.com/fluxcd/image-reflector-controller", "v1.1.1")
 FLUX_SOURCE = ("github.com/fluxcd/source-controller", "v1.10.3")

@@ -1,5 +1,6 @@
 #include "base/bytes.h"
 #include "base/json.h"
+#include "node/api/lists/front_matter.h"
 #include "node/api/lists/markdown.h"
 #include "tests/lib/markdown_check.h"
 #include "tests/lib/test.h"
@@ -84,11 +85,56 @@ static void test_markdown_json__any_three_pieces_give_a_safe_tree(void **)
     }
 }
 
+static void test_front_matter__is_taken_with_its_licenses(void **)
+{
+    /* The file, what remains of it, and its last license. */
+    static const char *const cases[][3] = {
+        {"---\nlicense: mit\n---\n# A", "# A", "mit"},
+        {"---\r\nname: x\r\nlicense:\r\n- a\r\n- 'b'\r\ntags: [\r\n---\r\nA", "A", "b"},
+        {"---\nlicense_name: x\nlicense: [\n---", "", NULL},
+        {"---\nA rule: not a key\n---\n", "---\nA rule: not a key\n---\n", NULL},
+        {"---\nlicense: mit\n", "---\nlicense: mit\n", NULL},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes text = bytes_of_string(cases[i][0]);
+        json_t *licenses = front_matter_licenses(front_matter_take(&text));
+
+        assert_true(bytes_equal_string(text, cases[i][1]));
+        assert_true((licenses == NULL) == (cases[i][2] == NULL));
+        if (licenses != NULL) {
+            assert_string_equal(
+                json_string_value(json_array_get(licenses, json_array_size(licenses) - 1)),
+                cases[i][2]);
+        }
+        json_decref(licenses);
+    }
+}
+
+static void test_front_matter__any_five_pieces_lose_no_text(void **)
+{
+    static const char *const pieces[] = {"---", "\n", "\r\n", "license:", " a", "\n---\n", "- ["};
+    const size_t n = sizeof pieces / sizeof *pieces;
+
+    for (size_t i = 0; i < n * n * n * n * n; i++) {
+        struct buffer text;
+
+        buffer_init(&text, 100);
+        for (size_t k = 0, rest = i; k < 5; k++, rest /= n) {
+            buffer_append_string(&text, pieces[rest % n]);
+        }
+        front_matter_check(buffer_view(&text));
+        buffer_release(&text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_markdown_json__keeps_text_and_safe_links),
         cmocka_unit_test(test_markdown_json__is_bounded),
+        cmocka_unit_test(test_front_matter__is_taken_with_its_licenses),
+        cmocka_unit_test(test_front_matter__any_five_pieces_lose_no_text),
         cmocka_unit_test(test_markdown_json__any_three_pieces_give_a_safe_tree),
     };
 

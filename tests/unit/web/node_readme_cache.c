@@ -58,7 +58,7 @@ static bool result_has(struct bytes content, enum readme_kind kind, const char *
     digest_of(DIGEST_SHA256, content, &digest);
     readme_make(&digest, kind, content, &readme);
     has = strstr(buffer_string(&readme.json), part) != NULL ||
-          strstr(readme.chart_problem.text, part) != NULL;
+          strstr(readme.problem.text, part) != NULL;
     buffer_release(&readme.json);
     return has;
 }
