@@ -1,7 +1,10 @@
-/* The canary clients. Writers behave like clients behind a load balancer: after an error or a
- * missing answer they try the next node. Readers stay with their node. Every operation is recorded
- * with its result. A manifest is a few hundred bytes: an empty configuration, an empty layer, and
- * the number of the push in its annotations. */
+/* The canary clients. Each node has its own writer and reader, so that a node that hangs cannot
+ * hold all of them, unless they go through a load balancer. Every operation is recorded with its
+ * result. A manifest is a few hundred bytes: an empty configuration, an empty layer, and the number
+ * of the push in its annotations.
+ *
+ * Nothing is deleted before the end. A deletion waits for a node that hangs, and that would be
+ * measured as a gap between writes. */
 
 #include "cli/drill/canary.h"
 
@@ -10,6 +13,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/grow.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "cli/drill/drill.h"
@@ -25,6 +29,9 @@ constexpr int READER_PACE_MS = 15;
 constexpr int FAILED_WAIT_MS = 60;
 constexpr int FINAL_MS = 10000; /* Time limit for repeating a failed final read. */
 constexpr int FINAL_PACE_MS = 100;
+constexpr int CLEAN_MS = 30000;    /* Deleting may take this much longer than the drill took. */
+constexpr size_t WRITERS_MIN = 3;  /* Even at a single node, writes must overlap. */
+constexpr size_t NEWEST_READ = 16; /* So many of a writer's manifests are read at every node. */
 
 /* --- operations ------------------------------------------------------------------------------- */
 
@@ -136,49 +143,6 @@ static bool list(struct canary_client *client, unsigned node, bool is_final)
 
 /* --- writers ---------------------------------------------------------------------------------- */
 
-static void remove_one(struct canary_client *client, const struct canary_pushed *pushed)
-{
-    const struct drill_setup *setup = client->canary->setup;
-    char path[PATH_SIZE], digest[DIGEST_TEXT_MAX];
-    const struct drill_call call = {
-        .method = "DELETE", .node = client->node, .path = path, .timeout_ms = setup->timeout_ms};
-    long status;
-
-    digest_format(&pushed->digest, digest);
-    snprintf(path, sizeof path, "/v2/%s/manifests/%s", setup->repository, digest);
-    status = drill_http_call(&client->http, &call);
-    if (status != 202 && status != 404 && client->n_left < CANARY_LEFT_MAX) {
-        client->left[client->n_left++] = pushed->digest;
-    }
-}
-
-/* Keep the newest manifests, and delete those that a later write of this client has certainly
- * replaced. */
-static void remember_pushed(struct canary_client *client, const struct canary_pushed *pushed)
-{
-    client->pushed[client->n_pushed++] = *pushed;
-    if (pushed->is_acknowledged) {
-        client->newest[pushed->key] = pushed->value;
-    }
-    for (size_t i = 0; client->n_pushed > DRILL_CANARY_KEEP && i < client->n_pushed; i++) {
-        struct canary_pushed oldest = client->pushed[i];
-
-        if (oldest.is_acknowledged && client->newest[oldest.key] > oldest.value) {
-            client->n_pushed--;
-            memmove(&client->pushed[i], &client->pushed[i + 1],
-                    (client->n_pushed - i) * sizeof oldest);
-            remove_one(client, &oldest);
-            return;
-        }
-    }
-    if (client->n_pushed == CANARY_PUSHED_MAX) { /* Leave it for the end. */
-        client->n_pushed--;
-        if (client->n_left < CANARY_LEFT_MAX) {
-            client->left[client->n_left++] = client->pushed[client->n_pushed].digest;
-        }
-    }
-}
-
 static bool push(struct canary_client *client, unsigned key, const struct canary_seen *expected)
 {
     const struct drill_setup *setup = client->canary->setup;
@@ -186,7 +150,7 @@ static bool push(struct canary_client *client, unsigned key, const struct canary
                                         .node = client->node,
                                         .key = key,
                                         .expected = expected == NULL ? 0 : expected->value};
-    struct canary_pushed pushed = {.key = key};
+    struct canary_pushed pushed;
     char path[PATH_SIZE], digest[DIGEST_TEXT_MAX];
     struct drill_call call = {.method = "PUT",
                               .node = client->node,
@@ -197,8 +161,8 @@ static bool push(struct canary_client *client, unsigned key, const struct canary
     long status;
 
     buffer_init(&manifest, MANIFEST_MAX);
-    operation.value = pushed.value = (uint64_t)client->number << 32 | ++client->sequence;
-    write_manifest(setup, pushed.value, &manifest);
+    operation.value = (uint64_t)client->number << 32 | ++client->sequence;
+    write_manifest(setup, operation.value, &manifest);
     digest_of(DIGEST_SHA256, buffer_view(&manifest), &pushed.digest);
     manifest_path(setup, key, path);
     call.body = buffer_view(&manifest);
@@ -213,7 +177,9 @@ static bool push(struct canary_client *client, unsigned key, const struct canary
     record(client, &operation, status);
     buffer_release(&manifest);
     if (status != 412) {
-        remember_pushed(client, &pushed);
+        client->pushed =
+            array_grow(client->pushed, client->n_pushed, &client->capacity, sizeof pushed);
+        client->pushed[client->n_pushed++] = pushed;
     }
     return operation.outcome != DRILL_FAILED;
 }
@@ -221,7 +187,6 @@ static bool push(struct canary_client *client, unsigned key, const struct canary
 static void writer_thread(void *data)
 {
     struct canary_client *client = data;
-    const struct drill_setup *setup = client->canary->setup;
     struct canary_seen seen;
 
     while (!atomic_load(&client->canary->is_stopping)) {
@@ -232,9 +197,6 @@ static void writer_thread(void *data)
             is_good = push(client, key, &seen);
         } else {
             is_good = push(client, key, NULL);
-        }
-        if (!is_good) {
-            client->node = (client->node + 1) % (unsigned)setup->n_nodes;
         }
         uv_sleep(is_good ? WRITER_PACE_MS : FAILED_WAIT_MS);
     }
@@ -288,12 +250,30 @@ static enum error push_empty_blob(struct canary_client *client, struct reason *w
                                 setup->repository, drill_http_reason(&client->http, &said));
 }
 
+/* Writes that went to another cluster would count as lost. */
+static enum error check_balancer(struct canary_client *client, struct reason *why)
+{
+    const struct drill_setup *setup = client->canary->setup;
+    json_t *view =
+        drill_http_json(&client->http, DRILL_BALANCER, "/api/v1/cluster", setup->timeout_ms);
+    const bool is_ours = bytes_equal_string(json_member_bytes(view, "cluster"), setup->cluster);
+    struct reason said;
+
+    json_decref(view);
+    return is_ours
+               ? OK
+               : fail(why, ERROR_UNAVAILABLE,
+                      "%s does not lead to this cluster (%s): check --balancer", setup->balancer,
+                      client->http.error[0] != '\0' ? drill_http_reason(&client->http, &said)
+                                                    : "another server answers");
+}
+
 static void start_threads(struct drill_canary *canary)
 {
     for (size_t i = 0; i < canary->n_clients; i++) {
         struct canary_client *client = &canary->clients[i];
         int rv = uv_thread_create(&client->thread,
-                                  i < DRILL_WRITERS ? writer_thread : reader_thread, client);
+                                  i < canary->n_writers ? writer_thread : reader_thread, client);
 
         CHECK(rv == 0);
     }
@@ -309,16 +289,18 @@ enum error drill_canary_start(const struct drill_setup *setup, struct drill_hist
     canary->setup = setup;
     canary->history = history;
     atomic_init(&canary->is_stopping, false);
-    canary->n_clients = DRILL_WRITERS + setup->n_nodes;
+    canary->n_writers = setup->n_nodes > WRITERS_MIN ? setup->n_nodes : WRITERS_MIN;
+    canary->n_clients = canary->n_writers + setup->n_nodes;
     for (unsigned i = 0; i < canary->n_clients; i++) {
         struct canary_client *client = &canary->clients[i];
 
         client->canary = canary;
         client->number = i;
-        client->node = (i < DRILL_WRITERS ? i : i - DRILL_WRITERS) % (unsigned)setup->n_nodes;
+        client->node = setup->balancer[0] != '\0' ? DRILL_BALANCER : i % (unsigned)setup->n_nodes;
         drill_http_open(&client->http, setup);
     }
-    error = push_empty_blob(&canary->clients[0], why);
+    error = setup->balancer[0] != '\0' ? check_balancer(&canary->clients[0], why) : OK;
+    error = error == OK ? push_empty_blob(&canary->clients[0], why) : error;
     for (unsigned key = 0; error == OK && key < DRILL_KEYS; key++) {
         if (!push(&canary->clients[0], key, NULL)) {
             error = fail(why, ERROR_UNAVAILABLE, "the canary cannot be tagged in %s: %s",
@@ -366,8 +348,9 @@ static bool read_tags(struct drill_canary *canary, unsigned node)
     return true;
 }
 
+/* *end_ms: 0 until the first failure, from which the time counts. */
 static long read_digest(struct drill_canary *canary, unsigned node, const struct digest *wanted,
-                        uint64_t end_ms)
+                        uint64_t *end_ms)
 {
     const struct drill_setup *setup = canary->setup;
     char path[PATH_SIZE], digest[DIGEST_TEXT_MAX];
@@ -377,25 +360,30 @@ static long read_digest(struct drill_canary *canary, unsigned node, const struct
 
     digest_format(wanted, digest);
     snprintf(path, sizeof path, "/v2/%s/manifests/%s", setup->repository, digest);
-    do {
-        status = drill_http_call(&canary->clients[0].http, &call);
-    } while (status != 200 && may_try_again(end_ms));
+    while ((status = drill_http_call(&canary->clients[0].http, &call)) != 200) {
+        *end_ms = *end_ms == 0 ? clock_monotonic_ms() + FINAL_MS : *end_ms;
+        if (!may_try_again(*end_ms)) {
+            break;
+        }
+    }
     return status;
 }
 
-/* Count acknowledged manifests, not deleted since, that the node does not return by digest. Content
- * is lost if the node gives other answers until the time is up. Returns false if it does not
- * answer, which proves nothing. */
+/* Count acknowledged manifests that the node does not return by digest: the newest, and its share
+ * of the others. Content is lost if the node gives other answers until the time is up. Returns
+ * false if it does not answer, which proves nothing. */
 static bool count_lost(struct drill_canary *canary, unsigned node, uint64_t *lost)
 {
-    uint64_t end_ms = clock_monotonic_ms() + FINAL_MS;
+    uint64_t end_ms = 0;
 
-    for (size_t i = 0; i < DRILL_WRITERS; i++) {
+    for (size_t i = 0; i < canary->n_writers; i++) {
         const struct canary_client *client = &canary->clients[i];
 
         for (size_t k = 0; k < client->n_pushed; k++) {
-            long status = client->pushed[k].is_acknowledged
-                              ? read_digest(canary, node, &client->pushed[k].digest, end_ms)
+            const bool is_due = k + NEWEST_READ >= client->n_pushed ||
+                                k % canary->setup->n_nodes == node;
+            long status = client->pushed[k].is_acknowledged && is_due
+                              ? read_digest(canary, node, &client->pushed[k].digest, &end_ms)
                               : 200;
 
             if (status == 0) {
@@ -423,23 +411,51 @@ void drill_canary_finish(struct drill_canary *canary, uint64_t *lost, uint64_t *
     }
 }
 
+/* Deletes the client's manifests, until every node has failed in a row or the time is up. */
+static void cleaner_thread(void *data)
+{
+    struct canary_client *client = data;
+    const struct drill_setup *setup = client->canary->setup;
+    const uint64_t end_us = 2 * drill_now_us(setup) + CLEAN_MS * UINT64_C(1000);
+    char path[PATH_SIZE], digest[DIGEST_TEXT_MAX];
+    struct drill_call call = {.method = "DELETE",
+                              .node = client->number % (unsigned)setup->n_nodes,
+                              .path = path,
+                              .timeout_ms = setup->timeout_ms};
+
+    for (size_t failures = 0;
+         client->n_pushed > 0 && failures < setup->n_nodes && drill_now_us(setup) < end_us;) {
+        long status;
+
+        digest_format(&client->pushed[client->n_pushed - 1].digest, digest);
+        snprintf(path, sizeof path, "/v2/%s/manifests/%s", setup->repository, digest);
+        status = drill_http_call(&client->http, &call);
+        if (status == 202 || status == 404) {
+            client->n_pushed--;
+            failures = 0;
+        } else {
+            call.node = (call.node + 1) % (unsigned)setup->n_nodes;
+            failures++;
+        }
+    }
+}
+
 size_t drill_canary_clean(struct drill_canary *canary)
 {
     size_t left = 0;
 
     for (size_t i = 0; i < canary->n_clients; i++) {
-        struct canary_client *client = &canary->clients[i];
-        size_t n = client->n_left;
+        int rv = uv_thread_create(&canary->clients[i].thread, cleaner_thread, &canary->clients[i]);
 
-        client->n_left = 0;
-        for (size_t k = 0; k < n; k++) {
-            const struct canary_pushed pushed = {.digest = client->left[k]};
-            remove_one(client, &pushed);
-        }
-        for (size_t k = 0; k < client->n_pushed; k++) {
-            remove_one(client, &client->pushed[k]);
-        }
-        left += client->n_left;
+        CHECK(rv == 0);
+    }
+    for (size_t i = 0; i < canary->n_clients; i++) {
+        struct canary_client *client = &canary->clients[i];
+        int rv = uv_thread_join(&client->thread);
+
+        CHECK(rv == 0);
+        left += client->n_pushed;
+        free(client->pushed);
         drill_http_close(&client->http);
     }
     free(canary);

@@ -13,8 +13,6 @@ struct drill_history;
 
 constexpr int PATH_SIZE = 512;
 constexpr unsigned MANIFEST_MAX = 1024 * 1024;
-constexpr int CANARY_PUSHED_MAX = 256;
-constexpr int CANARY_LEFT_MAX = 4096;
 #define CANARY_MANIFEST "application/vnd.oci.image.manifest.v1+json"
 #define CANARY_EMPTY_DIGEST                                                                        \
     "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
@@ -25,8 +23,6 @@ constexpr int CANARY_LEFT_MAX = 4096;
 
 struct canary_pushed {
     struct digest digest;
-    uint64_t value;
-    unsigned key;
     bool is_acknowledged;
 };
 
@@ -41,23 +37,20 @@ struct canary_client {
     struct drill_http http;
     uv_thread_t thread;
     uint32_t sequence;
-    uint64_t newest[DRILL_KEYS]; /* Its last acknowledged value of each tag. */
-    struct canary_pushed pushed[CANARY_PUSHED_MAX + 1];
-    size_t n_pushed;
-    struct digest left[CANARY_LEFT_MAX]; /* Not deleted yet. */
-    size_t n_left;
+    struct canary_pushed *pushed; /* All its manifests that may exist. */
+    size_t n_pushed, capacity;
 };
 
 struct drill_canary {
     const struct drill_setup *setup;
     struct drill_history *history;
     atomic_bool is_stopping;
-    struct canary_client clients[DRILL_WRITERS + DRILL_NODES_MAX];
-    size_t n_clients;
+    struct canary_client clients[2 * DRILL_NODES_MAX]; /* The writers come first. */
+    size_t n_clients, n_writers;
 };
 
 /* Push the first canary content to the repository and start the clients. ERROR_UNAVAILABLE,
- * ERROR_DENIED: the push failed. */
+ * ERROR_DENIED: the push failed, or the load balancer does not lead to this cluster. */
 enum error drill_canary_start(const struct drill_setup *setup, struct drill_history *history,
                               struct drill_canary **out, struct reason *why);
 /* Stops the clients, reads everything a last time at each node, and counts the acknowledged

@@ -1,6 +1,7 @@
 #include "cli/drill/check.h"
 
 #include "base/memory.h"
+#include "cli/drill/drill.h"
 #include "cli/drill/history.h"
 #include "cli/drill/search.h"
 
@@ -25,10 +26,15 @@ static bool is_write(const struct drill_operation *operation)
 
 static void tell(struct drill_check *check, const struct drill_operation *read, const char *what)
 {
+    char place[32] = "the load balancer";
+
+    if (read->node != DRILL_BALANCER) {
+        snprintf(place, sizeof place, "node %u", read->node + 1);
+    }
     if (check->first[0] == '\0') {
         snprintf(check->first, sizeof check->first,
-                 "%s of canary-%u at node %u, %" PRIu64 ".%03" PRIu64 " s into the drill: %s",
-                 drill_kind_name(read->kind), read->key, read->node + 1, read->from_us / 1000000,
+                 "%s of canary-%u at %s, %" PRIu64 ".%03" PRIu64 " s into the drill: %s",
+                 drill_kind_name(read->kind), read->key, place, read->from_us / 1000000,
                  read->from_us / 1000 % 1000, what);
     }
 }

@@ -31,6 +31,7 @@
 #include "cli/search_path.h"
 #include "node/core/peers/admin_route.h"
 #include "node/core/peers/node_name.h"
+#include "node/core/peers/url_place.h"
 #include "store/catalog/name.h"
 
 #include <errno.h>
@@ -40,7 +41,8 @@
 #include <sys/stat.h>
 
 static struct {
-    const char *hook, *directory, *nodes, *repository, *hold, *calm, *timeout, *report, *zone;
+    const char *hook, *directory, *nodes, *repository, *hold, *calm, *timeout, *report, *zone,
+        *balancer;
     const char *write_gap, *read_gap, *errors, *lag, *recovery;
     bool is_local, is_unrecorded;
 } given;
@@ -85,6 +87,8 @@ static const char *const usage =
     "                        standby, switch-over and take-over add 2 standby nodes\n"
     "\n"
     "  --zone ZONE           the zone to kill (default: that of the leader)\n"
+    "  --balancer URL        write and read tags through this load balancer, so that\n"
+    "                        the gaps and errors are those that its clients see\n"
     "  --repository NAME     the repository for test images (default caisson/drill)\n"
     "  --hold TIME           the minimum duration of a fault (default 3s)\n"
     "  --calm TIME           pause before the first fault and after each (default 1s)\n"
@@ -168,6 +172,28 @@ static enum error read_standby_limits(struct drill_command *drill, struct reason
                        : error;
 }
 
+/* The URL is stored in the report, so only its scheme, host and port are kept. */
+static enum error read_balancer(struct drill_command *drill, struct reason *why)
+{
+    struct url_place place, server;
+
+    if (given.is_local) {
+        return fail(why, ERROR_INVALID, "--balancer and --local cannot be combined");
+    }
+    if (url_without_scheme(given.balancer) == given.balancer ||
+        !url_place_read(given.balancer, &place)) {
+        return fail(why, ERROR_INVALID,
+                    "--balancer must be a URL such as https://registry.example");
+    }
+    if (!url_place_has_tls(&place) && url_place_read(drill->client.server, &server) &&
+        url_place_has_tls(&server)) {
+        return fail(why, ERROR_INVALID, "--balancer must use https, because it gets your login");
+    }
+    snprintf(drill->setup.balancer, sizeof drill->setup.balancer, "%s://%s:%u", place.scheme,
+             place.host, place.port);
+    return OK;
+}
+
 /* The kinds must have been read. */
 static enum error read_options(struct drill_command *drill, struct reason *why)
 {
@@ -187,6 +213,7 @@ static enum error read_options(struct drill_command *drill, struct reason *why)
     error = error == OK ? read_number(given.nodes, "--nodes", DRILL_LOCAL_NODES_MAX, n, &n, why)
                         : error;
     error = error == OK ? read_standby_limits(drill, why) : error;
+    error = error == OK && given.balancer != NULL ? read_balancer(drill, why) : error;
     drill->n_local = (size_t)n;
     if (error == OK && (n == 0 || drill->setup.timeout_ms == 0 || drill->setup.hold_ms > 600000 ||
                         drill->setup.calm_ms > 600000)) {
@@ -323,7 +350,7 @@ static enum error write_one(const char *directory, const char *name, const struc
 static void write_operations(const struct drill_command *drill, const struct drill_result *result,
                              struct buffer *out)
 {
-    const char *names[DRILL_NODES_MAX];
+    const char *names[DRILL_NODES_MAX + 1] = {[DRILL_BALANCER] = "(balancer)"};
 
     for (size_t i = 0; i < drill_count_nodes(&drill->setup); i++) {
         names[i] = drill->setup.nodes[i].name;
@@ -548,6 +575,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--local", given.is_local),
     CLI_OPTION("--nodes", given.nodes),
     CLI_OPTION("--zone", given.zone),
+    CLI_OPTION("--balancer", given.balancer),
     CLI_OPTION("--repository", given.repository),
     CLI_DURATION_OPTION("--hold", given.hold),
     CLI_DURATION_OPTION("--calm", given.calm),

@@ -13,6 +13,7 @@
  * node; the thread that calls drill_run() injects the faults. */
 
 constexpr int DRILL_NODES_MAX = 16;
+constexpr unsigned DRILL_BALANCER = DRILL_NODES_MAX; /* Stands for it in place of a node. */
 constexpr int DRILL_STEPS_MAX = 64;
 constexpr int DRILL_EVENTS_MAX = 1024;
 constexpr int DRILL_KEYS = 4;
@@ -35,10 +36,11 @@ struct drill_setup {
     char active_site[64], standby_site[64]; /* Only valid if n_standby is not 0. */
     const char *user, *password, *ca_file;  /* NULL: none. */
     const char *repository;
-    const char *zone;                     /* The zone to kill; NULL: that of the leader. */
-    uint64_t hold_ms;                     /* Least duration of a fault. */
-    uint64_t calm_ms;                     /* Pause before the first fault, and after each. */
-    uint64_t timeout_ms;                  /* Limit for one canary operation. */
+    char balancer[280];  /* The URL of a load balancer that the canary uses; "": none. */
+    const char *zone;    /* The zone to kill; NULL: that of the leader. */
+    uint64_t hold_ms;    /* Least duration of a fault. */
+    uint64_t calm_ms;    /* Pause before the first fault, and after each. */
+    uint64_t timeout_ms; /* Limit for one canary operation. */
     uint64_t max_lag_ms, max_recovery_ms; /* The limits of standby and take-over. */
     uint64_t start_ns, start_wall_ms;
 };
@@ -92,8 +94,5 @@ struct drill_watch {
     } watchers[DRILL_NODES_MAX];
     atomic_bool is_stopping;
 };
-
-constexpr int DRILL_WRITERS = 3;
-constexpr int DRILL_CANARY_KEEP = 16; /* Newest manifests of each writer to keep until the end. */
 
 #endif

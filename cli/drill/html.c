@@ -120,6 +120,10 @@ static void write_header(const json_t *report, struct buffer *out)
     duration(out, time_of(report, "duration_ms"));
     buffer_append_string(out, "</p><p class=\"soft mono\">cluster ");
     member(out, report, "cluster");
+    if (json_member_string(report, "balancer") != NULL) {
+        buffer_append_string(out, ", through ");
+        member(out, report, "balancer");
+    }
     buffer_print(out, "</p></div><div class=\"verdict %s\">%s</div></header>",
                  passed ? "good" : "bad", passed ? "Passed" : "Not passed");
     json_array_foreach(json_object_get(report, "why"), i, why)

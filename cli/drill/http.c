@@ -44,7 +44,9 @@ static void begin(const struct drill_http *http, const struct drill_call *call)
         .timeout_ms = call->timeout_ms,
     };
 
-    snprintf(url, sizeof url, "%s%s", setup->nodes[call->node].url, call->path);
+    snprintf(url, sizeof url, "%s%s",
+             call->node == DRILL_BALANCER ? setup->balancer : setup->nodes[call->node].url,
+             call->path);
     blocking_begin(http->blocking, &request);
     blocking_method(http->blocking, call->method, has_body ? &call->body : NULL);
     blocking_header(http->blocking, "Expect:");
@@ -73,7 +75,8 @@ long drill_http_call(struct drill_http *http, const struct drill_call *call)
 {
     struct blocking *blocking = http->blocking;
 
-    PRE(call->node < drill_count_nodes(http->setup) && call->path[0] == '/');
+    PRE((call->node < drill_count_nodes(http->setup) || call->node == DRILL_BALANCER) &&
+        call->path[0] == '/');
     begin(http, call);
     buffer_clear(&http->body);
     http->error[0] = '\0';

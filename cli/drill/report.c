@@ -473,7 +473,9 @@ json_t *drill_report_json(const struct drill_setup *setup, const struct drill_re
                        setup->cluster, "caisson", CAISSON_VERSION, "repository", setup->repository,
                        "started", started, "duration_ms", ms_of(all.to_us));
     json_object_set_new(report, "nodes", nodes_json(setup, DRILL_ALL_NODES));
-    json_object_update_new(report, json_pack("{s:o*}", "zones", zones_json(setup, result)));
+    json_object_update_new(report,
+                           json_pack("{s:o*, s:s*}", "zones", zones_json(setup, result), "balancer",
+                                     setup->balancer[0] != '\0' ? setup->balancer : NULL));
     json_object_set_new(report, "kinds", kinds_json(result));
     json_object_set_new(report, "steps", steps_json(setup, result));
     json_object_set_new(report, "write_gap_ms",

@@ -236,6 +236,9 @@ static void write_figures(const json_t *report, struct buffer *out)
     const char *name;
 
     buffer_append_byte(out, '\n');
+    if (json_member_string(report, "balancer") != NULL) {
+        buffer_print(out, "Measured through          %.280s\n", cli_text(report, "balancer"));
+    }
     write_recovery(report, "recovery_point_ms", "Recovery point", out);
     write_recovery(report, "rehearsed_recovery_ms", "Recovery time, rehearsed", out);
     write_recovery(report, "recovery_ms", "Recovery time", out);

@@ -16,6 +16,7 @@ import threading
 import pytest
 
 import caisson
+import reverse_proxies
 import rights
 
 QUICK = ("--hold", "1200ms", "--calm", "300ms")
@@ -97,6 +98,36 @@ def test_a_throw_away_cluster_is_drilled(local, tmp_path):
     assert "<svg" in page and "kill-leader" in page
     assert all(f"<title>{phase}: " in page for phase in ("fault", "election", "write gap", "recovery"))
     assert not re.search(r"<script|https?://|@import|url\(", page), "the page fetches something"
+
+
+@pytest.mark.long
+def test_the_healthy_nodes_are_asked_to_write_throughout_a_pause(local, tmp_path):
+    out = tmp_path / "out"
+    step, = verdict(local("pause", "--report", out, hold="3s"), out)["steps"]
+    operations = [json.loads(line) for line in (out / "operations.jsonl").read_text().splitlines()]
+    for node in {"node-1", "node-2", "node-3"} - {step["node"]}:
+        writer, = {one["client"] for one in operations if one["node"] == node and one["kind"] == "push"}
+        own = [one for one in operations if one["client"] == writer and not one.get("final")]
+        assert {one["node"] for one in own} == {node}
+        # A deletion between two writes would wait two seconds for the paused node.
+        assert max(after["from_us"] - before["to_us"] for before, after in zip(own, own[1:])) < 1_900_000
+
+
+@pytest.mark.long
+def test_a_drill_measures_through_a_load_balancer(run, login, cluster, fresh_cluster, tmp_path):
+    out = tmp_path / "out"
+    with reverse_proxies.proxy("haproxy", cluster.base_port + 2) as port:
+        url = f"http://127.0.0.1:{port}"
+        done = run("drill", "run", *QUICK, "--no-record", "--balancer", f"{url}/", "--report", out, *login)
+    assert verdict(done, out)["balancer"] == url and f"Measured through          {url}\n" in done.stdout
+    operations = [json.loads(line) for line in (out / "operations.jsonl").read_text().splitlines()]
+    assert {one["node"] for one in operations if one["kind"] in ("push", "swap", "read", "list")
+            and not one.get("final")} == {"(balancer)"}
+
+    for wrong in url, fresh_cluster(nodes=1, is_open=True).url(1):
+        done = run("drill", "run", *QUICK, "--balancer", wrong, *login)
+        assert done.returncode != 0 and f"{wrong} does not lead to this cluster" in done.stderr, done.stderr
+    assert run("drill", "run", "--balancer", "registry.example", *login).returncode == 64
 
 
 @pytest.mark.long
