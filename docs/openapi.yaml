@@ -2863,7 +2863,7 @@ paths:
   /api/v1/access/explain:
     get:
       summary: Explain why an action is allowed or denied
-      description: Users can query their own access. Administrators can query anyone's
+      description: Users can query their own access. Administrators and auditors of the repository can query anyone's
       operationId: explainAccess
       tags: [Users and rights]
       x-caisson-right: login
