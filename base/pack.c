@@ -5,7 +5,9 @@
 #include "base/digest.h"
 #include "base/error.h"
 
+#include <endian.h>
 #include <msgpack.h>
+#include <string.h>
 
 static int pack_write(void *out, const char *data, size_t size)
 {
@@ -153,8 +155,13 @@ HEAD_INLINE bool head_wide(uint8_t c, struct bytes rest, struct value_head *head
     if (size == 1 || rest.size < size) {
         return false;
     }
-    for (size_t i = 1; i < size; i++) {
-        number = number << 8 | rest.data[i];
+    if (size == 1 + sizeof number) { /* All times and IDs have this size. */
+        memcpy(&number, rest.data + 1, sizeof number);
+        number = be64toh(number);
+    } else {
+        for (size_t i = 1; i < size; i++) {
+            number = number << 8 | rest.data[i];
+        }
     }
     *head = (struct value_head){(enum value_kind)wide[c].kind, number, size};
     return true;
@@ -240,6 +247,17 @@ uint64_t unpack_uint(struct unpacker *in)
     struct value_head head;
 
     return take_head(in, VALUE_UINT, &head) ? head.number : 0;
+}
+
+void unpack_uints(struct unpacker *in, uint64_t *out, size_t n)
+{
+    struct unpacker own = *in; /* It stays in registers, because out cannot overlap it. */
+    struct value_head head;
+
+    for (size_t i = 0; i < n; i++) {
+        out[i] = take_head(&own, VALUE_UINT, &head) ? head.number : 0;
+    }
+    *in = own;
 }
 
 uint8_t unpack_uint8(struct unpacker *in)

@@ -42,6 +42,8 @@ void unpack_array_of(struct unpacker *in, size_t n);
  * past its last value fails, which ends a loop. */
 struct unpacker unpack_items(struct bytes packed);
 uint64_t unpack_uint(struct unpacker *in);
+/* The same n times, but faster. */
+void unpack_uints(struct unpacker *in, uint64_t *out, size_t n);
 /* For an enum whose type is uint8_t. A larger number is an error, where a cast would make it
  * another valid value. */
 uint8_t unpack_uint8(struct unpacker *in);

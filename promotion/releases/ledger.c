@@ -321,9 +321,7 @@ static void unpack_channel(struct bytes value, struct ledger_channel *out)
     out->recorded_ms = unpack_uint(&in);
     out->n = unpack_array(&in);
     CHECK(out->n <= CHANNEL_RELEASES_MAX);
-    for (size_t i = 0; i < out->n; i++) {
-        out->ids[i] = unpack_uint(&in);
-    }
+    unpack_uints(&in, out->ids, out->n);
     record_check(&in, TABLE_RELEASES);
 }
 
