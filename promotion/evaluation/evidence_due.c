@@ -146,7 +146,7 @@ bool evidence_due_of_next(struct catalog_txn *txn, struct due_walk *walk, uint64
     if (stage != NULL && !stage->is_remote && pipeline->trust != NULL) {
         next.digest = next_manifest(txn, repository, &walk->digest);
     }
-    if (next.digest.algorithm == 0) {
+    if (stage == NULL || next.digest.algorithm == 0) {
         pipeline_release(pipeline);
     } else if (use_pipeline(wanted, pipeline)) {
         evidence_wanted_add_due(txn, repository, &next.digest, &stage->trust, now_ms, settled,

@@ -200,8 +200,8 @@ function contents(found, place) {
             found.config?.entrypoint && ['Entrypoint', code(found.config.entrypoint.join(' '))],
             found.config?.command && ['Command', code(found.config.command.join(' '))],
             found.config?.ports.length > 0 && ['Ports', found.config.ports.join(', ')],
-            ...Object.entries({...labels, ...licenses && {[`${OCI}licenses`]: licenses.join(', ')}}).map(([key, value]) =>
-                [key.replace(OCI, ''), outside(value, value)]))
+            ...Object.entries({...labels, ...licenses && {[`${OCI}licenses`]: licenses.join(', ')}})
+                .map(([key, value]) => [key.replace(OCI, ''), outside(value, value)]))
     ];
 }
 

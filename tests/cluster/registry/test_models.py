@@ -130,6 +130,17 @@ def test_a_card_that_cannot_be_read_is_named_with_the_reason(cluster):
         assert "model.gguf" in command.run(cluster, "image", "show", f"{name}:1.0.0")
 
 
+@pytest.mark.long
+def test_the_web_ui_shows_a_model(cluster, open_browser):
+    push_plain(cluster, "shown/embedder")
+    page = open_browser(cluster.url(1)).log_in(cluster.admin)
+    page.go("#/images/shown", "tbody tr", "Model")
+    page.go("#/image/shown/embedder:1.0.0", "section", "It maps sentences to vectors.")
+    page.until("tbody tr", "model.safetensors 2.0 KiB")
+    page.until("dd", "apache-2.0")
+    assert "embeddings" not in " ".join(page.texts("main")), "the front matter is shown"
+
+
 def bom_of(license_id, component_type="machine-learning-model"):
     return json.dumps({"bomFormat": "CycloneDX", "specVersion": "1.6", "metadata": {"component": {
         "type": component_type, "name": "embedder", "licenses": [{"license": {"id": license_id}}]}}}).encode()

@@ -48,8 +48,8 @@ def download(page, folder, text, name):
     """Presses the link or button, and returns the content of the file that the browser saves under that name."""
     page.debug("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(folder)})
     page.press("main :is(.download, button)", text)
-    caisson.wait_until((folder / name).exists, 10, name)
-    return (folder / name).read_bytes()
+    # Chromium first reserves the name with an empty file.
+    return caisson.wait_until(lambda: (folder / name).exists() and (folder / name).read_bytes(), 10, name)
 
 
 def test_attachments_are_downloaded(cluster, open_browser, tmp_path):
