@@ -1,6 +1,8 @@
 /* `caisson image show`: what an image is, all its places, and what is known about it. */
 
+#include "base/bytes.h"
 #include "base/json.h"
+#include "base/plain_text.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -261,11 +263,11 @@ static void print_files(const json_t *layers)
 
 static void print_card(const json_t *readme)
 {
-    const char *text = cli_text(readme, "text");
+    const char *whole = cli_text(readme, "text");
+    struct bytes text = bytes_of_string(whole + strspn(whole, "\r\n"));
 
-    text += strspn(text, "\r\n");
-    for (unsigned n = 0; *text != '\0'; n++) {
-        const size_t size = strcspn(text, "\r\n");
+    for (unsigned n = 0; text.size > 0; n++) {
+        const struct bytes line = plain_text_take_line(&text);
 
         if (n == 0) {
             cli_line("%s", "");
@@ -275,9 +277,7 @@ static void print_card(const json_t *readme)
             cli_line("(the rest is in the web UI, and in the output of -o json)");
             break;
         }
-        cli_line("%s%.*s", size > 0 ? "    " : "", (int)size, text);
-        text += size + (text[size] == '\r');
-        text += *text == '\n';
+        cli_line("%s" BYTES_FMT, line.size > 0 ? "    " : "", BYTES_ARG(line));
     }
 }
 

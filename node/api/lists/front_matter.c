@@ -2,25 +2,16 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "node/core/yaml_json.h"
 
 #define FENCE "---"
 constexpr size_t ENTRY_MAX = 4096; /* In bytes. */
 
-/* Removes the first line from *text, and returns it without its end. */
-static struct bytes take_line(struct bytes *text)
-{
-    const ptrdiff_t end = bytes_find(*text, '\n');
-    const struct bytes line = end < 0 ? *text : bytes_slice(*text, 0, (size_t)end);
-
-    *text = bytes_slice(*text, line.size + (end >= 0), text->size);
-    return bytes_slice(line, 0, line.size - bytes_ends_with(line, BYTES_LITERAL("\r")));
-}
-
 /* A text may also begin with a horizontal rule, so the next line must have a key. */
 static bool begins_with_key(struct bytes text)
 {
-    const struct bytes line = take_line(&text);
+    const struct bytes line = plain_text_take_line(&text);
     const ptrdiff_t colon = bytes_find(line, ':');
 
     return colon > 0 && bytes_find(bytes_slice(line, 0, (size_t)colon), ' ') < 0;
@@ -30,13 +21,13 @@ struct bytes front_matter_take(struct bytes *text)
 {
     struct bytes rest = *text, yaml;
 
-    if (!bytes_equal_string(take_line(&rest), FENCE) || !begins_with_key(rest)) {
+    if (!bytes_equal_string(plain_text_take_line(&rest), FENCE) || !begins_with_key(rest)) {
         return BYTES_NONE;
     }
     for (yaml = rest; rest.size > 0;) {
         const size_t size = yaml.size - rest.size;
 
-        if (bytes_equal_string(take_line(&rest), FENCE)) {
+        if (bytes_equal_string(plain_text_take_line(&rest), FENCE)) {
             *text = rest;
             return bytes_slice(yaml, 0, size);
         }
@@ -51,11 +42,11 @@ static struct bytes entry_of(struct bytes yaml, const char *start)
     struct bytes rest;
 
     while (yaml.size > 0 && !bytes_starts_with(yaml, bytes_of_string(start))) {
-        (void)take_line(&yaml);
+        (void)plain_text_take_line(&yaml);
     }
     rest = yaml;
     do {
-        (void)take_line(&rest);
+        (void)plain_text_take_line(&rest);
     } while (rest.size > 0 && (rest.data[0] == ' ' || rest.data[0] == '-'));
     return bytes_slice(yaml, 0, yaml.size - rest.size);
 }
