@@ -39,8 +39,6 @@
 constexpr int RELAY_TICK_MS = 100;
 constexpr int RELAY_HELD_MS = 1000; /* A member that keeps a client waiting for so long is slow. */
 constexpr unsigned CATCH_UP = 32;
-/* A smaller upload is soon copied at its end, so it gets no further targets. */
-constexpr uint64_t REPLACED_FROM = 16 * 1024 * 1024;
 
 enum lane_state { LANE_OPEN, LANE_ENDED, LANE_DONE, LANE_DROPPED };
 
@@ -260,6 +258,8 @@ static void lane_start(struct relay *relay, size_t target)
              digest_algorithm_name(upload_algorithm(relay->session->upload)));
     peer_request_init(&lane->request, lane->member, "PUT", path, &events);
     peer_request_header(&lane->request, UPLOAD_USER_HEADER, bytes_of_string(relay->session->actor));
+    peer_request_header(&lane->request, UPLOAD_REPOSITORY_HEADER,
+                        bytes_of_string(relay->session->repository));
     peer_request_stream(&lane->request, -1);
     peer_request_start(relay->worker->peers, &lane->request);
 }
@@ -349,7 +349,8 @@ void relay_write(struct relay *relay, struct piece *piece)
     size_t size = piece_view(piece).size, n_targets = session->n_targets;
 
     PRE(!relay->is_finishing);
-    if (session->n_vacant > 0 && relay->received >= REPLACED_FROM) {
+    /* A smaller upload is soon copied at its end, so it gets no further targets. */
+    if (session->n_vacant > 0 && relay->received >= UPLOAD_LARGE) {
         relay_choose_more(relay->worker, session);
     }
     while (n_targets < session->n_targets) {

@@ -69,6 +69,8 @@ static void leave_out_leaving(struct worker *worker, uint64_t *ids, size_t n)
     }
 }
 
+static_assert(UPLOAD_TARGETS_MAX <= UPLOAD_ID_COPIES, "each target can have its own id");
+
 static void add_target(struct worker *worker, struct session *session, uint64_t member)
 {
     struct session_target target = {.member = member, .is_alive = true};
@@ -76,7 +78,8 @@ static void add_target(struct worker *worker, struct session *session, uint64_t 
     memcpy(target.id.text, session->uuid, sizeof target.id.text);
     for (size_t i = 0; i < session->n_targets; i++) {
         if (session->targets[i].member == member) {
-            target.id = upload_id_random(peers_self(worker->peers));
+            target.id = upload_id_of_copy(bytes_of_string(session->uuid), peers_self(worker->peers),
+                                          session->n_targets);
         }
     }
     session->targets[session->n_targets++] = target;

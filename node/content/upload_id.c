@@ -30,6 +30,8 @@ constexpr int KIND_AT = UPLOAD_UUID_SIZE - 1;
 constexpr int MAC_DIGITS = KIND_AT - MAC_AT;
 constexpr char MOVABLE = '0';
 constexpr char FIXED = '1';
+constexpr char RESUMABLE = '2'; /* Nodes of 0.11 take it for a fixed id. */
+static const char COPIES[UPLOAD_ID_COPIES + 1] = "89abcdef";
 
 struct upload_id upload_id_random(uint64_t member)
 {
@@ -42,17 +44,36 @@ struct upload_id upload_id_random(uint64_t member)
     return id;
 }
 
-struct upload_id upload_id_fixed(struct bytes uuid, uint64_t member)
+static struct upload_id id_of_kind(struct bytes uuid, uint64_t member, char kind)
 {
     struct upload_id id;
 
     PRE(uuid.size == UPLOAD_UUID_SIZE);
     snprintf(id.text, sizeof id.text, "%016" PRIx64 "-%.32s", member,
              (const char *)uuid.data + TIME_AT);
-    if (id.text[KIND_AT] == MOVABLE) {
-        id.text[KIND_AT] = FIXED;
-    }
+    id.text[KIND_AT] = kind;
     return id;
+}
+
+struct upload_id upload_id_fixed(struct bytes uuid, uint64_t member)
+{
+    return id_of_kind(uuid, member, FIXED);
+}
+
+struct upload_id upload_id_resumable(struct bytes uuid, uint64_t member)
+{
+    return id_of_kind(uuid, member, RESUMABLE);
+}
+
+struct upload_id upload_id_of_copy(struct bytes uuid, uint64_t member, size_t number)
+{
+    PRE(number < UPLOAD_ID_COPIES);
+    return id_of_kind(uuid, member, COPIES[number]);
+}
+
+bool upload_id_is_resumable(struct bytes uuid)
+{
+    return uuid.size == UPLOAD_UUID_SIZE && uuid.data[KIND_AT] == RESUMABLE;
 }
 
 enum error upload_uuid_owner(struct bytes uuid, uint64_t *owner)

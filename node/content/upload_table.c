@@ -11,6 +11,7 @@
 #include "base/piece.h"
 #include "base/shares.h"
 #include "node/content/upload_accounts.h"
+#include "node/content/upload_id.h"
 #include "node/content/uploads.h"
 #include "store/blobs/upload.h"
 
@@ -48,6 +49,7 @@ void session_free(struct session *session, uv_loop_t *loop)
     piece_queue_clear(&session->kept);
     free(session->repository);
     free(session->actor);
+    free(session->copied_repository);
     free(session);
 }
 
@@ -104,6 +106,42 @@ void session_unlink(struct session *session)
     session->reserved = 0;
     session_close_account(session);
     list_remove(&session->link);
+}
+
+struct session *session_in(struct list *sessions, struct bytes uuid, bool is_copy)
+{
+    LIST_FOR_EACH (item, sessions) {
+        struct session *session = container_of(item, struct session, link);
+
+        if (upload_ids_match(uuid, session->uuid) && session_is_begun_here(session) != is_copy &&
+            (!is_copy || bytes_equal_string(uuid, session->uuid))) {
+            return session;
+        }
+    }
+    return NULL;
+}
+
+struct session *session_named(struct uploads *uploads, struct bytes uuid, bool is_copy)
+{
+    struct session *session = session_in(&uploads->sessions, uuid, is_copy);
+
+    return session != NULL ? session : session_in(&uploads->finished, uuid, is_copy);
+}
+
+struct session *uploads_largest_copy(struct uploads *uploads, struct bytes uuid)
+{
+    struct session *largest = NULL;
+
+    LIST_FOR_EACH (item, &uploads->sessions) {
+        struct session *session = container_of(item, struct session, link);
+
+        if (session->copied_repository != NULL && upload_ids_match(uuid, session->uuid) &&
+            !session->is_canceled &&
+            session->told_size >= (largest != NULL ? largest->told_size : UPLOAD_LARGE)) {
+            largest = session;
+        }
+    }
+    return largest;
 }
 
 void uploads_note_forgotten(struct uploads *uploads, struct bytes uuid)

@@ -12,7 +12,7 @@
  * upload without requests for a while is abandoned: its client was killed, or restarted. So is one
  * whose last request was cut short. Abandoned uploads make room for new ones; uploads that are
  * being sent are never dropped. For node/content/uploads.c, which calls all functions with its lock
- * held, except session_make() and session_free(), and for node/content/uploads_left.c. */
+ * held, except session_make() and session_free(), and for uploads_left.c and upload_takeover.c. */
 
 struct blob_store;
 
@@ -50,6 +50,12 @@ void session_free(struct session *session, uv_loop_t *loop);
 /* Add a checked out session to the table; remove it from the table and its account. */
 void session_link(struct session *session);
 void session_unlink(struct session *session);
+/* Return the session in one list, or in the whole table, or NULL. A client's session is found by
+ * any id of its upload, and a copy only by its own. */
+struct session *session_in(struct list *sessions, struct bytes uuid, bool is_copy);
+struct session *session_named(struct uploads *uploads, struct bytes uuid, bool is_copy);
+/* Returns the largest copy of the upload that has at least UPLOAD_LARGE bytes, or NULL. */
+struct session *uploads_largest_copy(struct uploads *uploads, struct bytes uuid);
 /* Is it a client's upload on this node, not a copy of another node's? */
 bool session_is_begun_here(const struct session *session);
 /* Count the session for a user, and set the bytes that it uses. */

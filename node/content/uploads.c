@@ -1,5 +1,6 @@
 /* Upload sessions, as used by requests. Nothing is durable: after a crash of the owner, clients get
- * 404 and start their blob again. After a clean stop they can continue
+ * 404 and start their blob again, unless another member continues from its copy
+ * (node/content/upload_takeover.h). After a clean stop they can continue
  * (node/content/uploads_left.h). */
 
 #include "node/content/uploads.h"
@@ -294,28 +295,6 @@ void session_drop_kept(struct session *session)
 
 /* --- sessions --------------------------------------------------------------------------------- */
 
-/* A client's session is found by any id of its upload, and a copy only by its own. */
-static struct session *session_in(struct list *sessions, struct bytes uuid, bool is_copy)
-{
-    LIST_FOR_EACH (item, sessions) {
-        struct session *session = container_of(item, struct session, link);
-
-        if (upload_ids_match(uuid, session->uuid) && session_is_begun_here(session) != is_copy &&
-            (!is_copy || bytes_equal_string(uuid, session->uuid))) {
-            return session;
-        }
-    }
-    return NULL;
-}
-
-/* Call with the lock held. */
-static struct session *session_named(struct uploads *uploads, struct bytes uuid, bool is_copy)
-{
-    struct session *session = session_in(&uploads->sessions, uuid, is_copy);
-
-    return session != NULL ? session : session_in(&uploads->finished, uuid, is_copy);
-}
-
 /* Call with the lock held. A session of another repository or actor counts as unknown. */
 static struct session *session_find(struct uploads *uploads, struct bytes uuid,
                                     struct bytes repository, struct bytes actor)
@@ -440,7 +419,8 @@ enum error session_checkout(struct uploads *uploads, struct bytes uuid, struct b
 }
 
 enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct bytes actor,
-                         struct bytes user, struct session **out, struct reason *why)
+                         struct bytes user, struct bytes repository, struct session **out,
+                         struct reason *why)
 {
     char text[UPLOAD_UUID_SIZE + 1];
     uint64_t owner;
@@ -465,6 +445,7 @@ enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct byte
         error = upload_fail_unknown(why);
     } else {
         *out = session_make(uploads, text, BYTES_NONE, actor);
+        (*out)->copied_repository = bytes_to_string(repository);
         session_link(*out);
         session_open_account(*out, user);
     }
@@ -531,9 +512,7 @@ bool session_checkin(struct session *session, uv_loop_t *loop)
     bool is_dropped;
 
     PRE(session->is_busy);
-    if (session->upload != NULL && session->state == SESSION_OPEN) {
-        session->told_size = session_size(session);
-    } else if (session->upload != NULL) {
+    if (session->upload != NULL && session->state != SESSION_OPEN) {
         upload_discard(session->upload, loop);
         session->upload = NULL;
         session_drop_kept(session);
@@ -549,6 +528,7 @@ bool session_checkin(struct session *session, uv_loop_t *loop)
         session_unlink(session);
         over = session;
     } else if (session->state == SESSION_OPEN) {
+        session->told_size = session_size(session);
         session_charge(session, session->told_size);
     } else if (!session->is_filed) { /* Stored or finished: no unfinished bytes are left here. */
         over = session_file(session);
@@ -591,6 +571,8 @@ enum upload_presence uploads_presence(struct worker *worker, struct bytes uuid)
     session = session_named(uploads, uuid, false);
     if (session != NULL && !session->is_tentative) {
         presence = UPLOAD_HERE;
+    } else if (uploads_largest_copy(uploads, uuid) != NULL) {
+        presence = UPLOAD_COPIED;
     } else if (has_trace(uploads, uuid)) {
         presence = UPLOAD_USED;
     } else {

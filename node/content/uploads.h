@@ -27,6 +27,8 @@ constexpr int UPLOAD_TARGETS_MAX = 8;
 #define UPLOAD_REPOSITORY_HEADER "X-Caisson-Upload-Repository"
 #define UPLOAD_PRESENCE_HEADER   "X-Caisson-Upload-Presence"  /* enum upload_presence */
 #define UPLOAD_ALGORITHM_HEADER  "X-Caisson-Upload-Algorithm" /* Sent with a hand-over. */
+/* From this size in bytes on, an upload takes too long to send again after a node has failed. */
+constexpr uint64_t UPLOAD_LARGE = 16 * 1024 * 1024;
 constexpr int UPLOADS_PER_ACTOR = 100;
 constexpr unsigned UPLOADS_IDLE_MS = 60 * 60 * 1000;
 constexpr unsigned UPLOADS_ABANDONED_MS = 60 * 1000;
@@ -106,7 +108,8 @@ struct session {
     /* Private. */
     struct list link;
     struct uploads *uploads;
-    char *repository, *actor;
+    char *repository, *actor; /* In a copy, these are "" and the sending node. */
+    char *copied_repository;  /* That of the upload of which this is a copy; otherwise NULL. */
     /* NULL if the session belongs to no user, as with a whole copy from another node. */
     struct upload_account *account;
     uint64_t charged;            /* Bytes of this session in its account. */
@@ -178,10 +181,11 @@ void session_confirm(struct session *session);
 enum error session_create_copy(struct uploads *uploads, struct bytes node, bool ends_push,
                                struct session **out, struct reason *why);
 /* Checks out the session for a copy of another node's upload, and creates it if necessary. It
- * has the same uuid as that upload. actor is the sending node, and user is the upload's owner.
- * May return ERROR_FULL or ERROR_BUSY. */
+ * has the same uuid as that upload. actor is the sending node; user and repository are those of the
+ * upload. May return ERROR_FULL or ERROR_BUSY. */
 enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct bytes actor,
-                         struct bytes user, struct session **out, struct reason *why);
+                         struct bytes user, struct bytes repository, struct session **out,
+                         struct reason *why);
 /* Checks out a session. Returns ERROR_UPLOAD_UNKNOWN if the uuid does not exist or belongs to
  * another repository or actor, and ERROR_BUSY if another request has the session. */
 enum error session_checkout(struct uploads *uploads, struct bytes uuid, struct bytes repository,
@@ -214,6 +218,7 @@ enum upload_presence : uint8_t {
     UPLOAD_HERE = 3,        /* It is open or finished on this node. */
     UPLOAD_HANDED_OVER = 4, /* It was here, and now belongs to the member that asked. */
     UPLOAD_LOST = 5,        /* This node answered its POST, and has crashed since. */
+    UPLOAD_COPIED = 6,      /* It could continue here: node/content/upload_takeover.h. */
 };
 
 /* uuid may be any id of the upload. */

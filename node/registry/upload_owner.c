@@ -1,8 +1,9 @@
-/* A fixed id names the owner. For a movable id, the members are asked one after the other,
- * beginning with the origin, which is the member that answered the POST:
+/* A fixed id names the owner. For other ids, the members are asked one after the other, beginning
+ * with the origin, which is the member that the id names:
  *
  *   the origin hands it over ------------------------------------> serve it here (the usual case)
  *   the origin or another member has it -------------------------> forward the request
+ *   nobody has it, but a member has a large copy ----------------> it continues there
  *   nobody has it, the origin is silent, and it may be empty ----> serve it here
  *   nobody has it otherwise -------------------------------------> 404
  *
@@ -27,6 +28,7 @@
 #include "node/content/free_space.h"
 #include "node/content/relay_targets.h"
 #include "node/content/upload_id.h"
+#include "node/content/upload_takeover.h"
 #include "node/content/uploads.h"
 #include "node/core/config.h"
 #include "node/core/control/control.h"
@@ -58,7 +60,9 @@ struct search {
     size_t n_others;
     struct peer_request request;
     struct session *tentative; /* Checked out, or NULL. */
-    bool is_used;              /* A node has answered UPLOAD_USED. */
+    uint64_t heir;             /* The first member that has answered UPLOAD_COPIED, or 0. */
+    bool is_used;              /* A node has answered UPLOAD_USED or UPLOAD_COPIED. */
+    bool has_ended;            /* The origin has answered UPLOAD_USED, so copies are leftovers. */
     bool has_rival;            /* A node has answered UPLOAD_TENTATIVE. */
 };
 
@@ -132,22 +136,82 @@ static void search_fail(struct search *search, enum error error, const struct re
     exchange_release(exchange);
 }
 
+/* --- asking the members ----------------------------------------------------------------------- */
+
+/* Asks search->member about the upload. Any method but GET may move it. */
+static void search_send(struct search *search, const char *method, const struct peer_events *events)
+{
+    char target[64 + UPLOAD_UUID_SIZE];
+
+    snprintf(target, sizeof target, "/internal/v1/open-uploads/" BYTES_FMT,
+             BYTES_ARG(search->uuid));
+    peer_request_init(&search->request, search->member, method, target, events);
+    peer_request_header(&search->request, UPLOAD_USER_HEADER, exchange_actor(search->exchange));
+    peer_request_header(&search->request, UPLOAD_REPOSITORY_HEADER,
+                        exchange_parameter(search->exchange, "name"));
+    peer_request_start(search->worker->peers, &search->request);
+}
+
+/* False: the member has not answered. */
+static bool read_presence(const struct peer_request *request, enum error error, uint64_t *presence)
+{
+    *presence = UPLOAD_UNKNOWN;
+    return error == OK &&
+           bytes_to_uint(bytes_of_string(peer_answer_header(request, UPLOAD_PRESENCE_HEADER)),
+                         presence) == OK;
+}
+
+static void takeover_end(struct search *search, uint64_t presence)
+{
+    if (presence == UPLOAD_HERE && search->member != peers_self(search->worker->peers)) {
+        search_forward(search);
+    } else if (presence == UPLOAD_HERE || presence == UPLOAD_USED) {
+        search_serve(search);
+    } else {
+        search_fail(search, ERROR_UNAVAILABLE,
+                    &(struct reason){"the node that had this upload has failed, and another node "
+                                     "is taking it over; send the request again"});
+    }
+}
+
+static void takeover_cb(struct peer_request *request, enum error error, const struct reason *)
+{
+    uint64_t presence;
+
+    (void)read_presence(request, error, &presence);
+    takeover_end(container_of(request, struct search, request), presence);
+}
+
+static void takeover_start(struct search *search)
+{
+    static const struct peer_events events = {.done = takeover_cb};
+
+    search->member = search->heir;
+    if (search->heir != peers_self(search->worker->peers)) {
+        search_send(search, "PUT", &events);
+        return;
+    }
+    takeover_end(search, upload_take_over(search->worker, search->uuid,
+                                          exchange_parameter(search->exchange, "name"),
+                                          exchange_actor(search->exchange)));
+}
+
 /* No other member has the upload. */
 static void search_conclude(struct search *search)
 {
     struct reason why;
 
-    if (search->has_rival) {
-        search_fail(search, upload_fail_busy(&why), &why);
-        return;
-    }
     if (search->is_used) {
         tentative_drop(search);
     }
-    search_serve(search); /* Without a session, the answer is 404. */
+    if (search->heir != 0 && !search->has_ended) {
+        takeover_start(search);
+    } else if (search->has_rival) {
+        search_fail(search, upload_fail_busy(&why), &why);
+    } else {
+        search_serve(search); /* Without a session, the answer is 404. */
+    }
 }
-
-/* --- asking the members ----------------------------------------------------------------------- */
 
 static void ask(struct exchange *exchange, uint64_t member);
 
@@ -196,9 +260,14 @@ static void origin_is_silent(struct search *search)
     ask_others(search);
 }
 
-static void search_note(struct search *search, uint64_t presence)
+static void search_note(struct search *search, uint64_t member, uint64_t presence)
 {
-    search->is_used |= presence == UPLOAD_USED;
+    /* If this node has the upload already, no copy may take its place. */
+    if (search->heir == 0 && (presence == UPLOAD_COPIED || presence == UPLOAD_HERE)) {
+        search->heir = member;
+    }
+    search->is_used |= presence == UPLOAD_USED || presence == UPLOAD_COPIED;
+    search->has_ended |= presence == UPLOAD_USED && member == search->origin;
     search->has_rival |= presence == UPLOAD_TENTATIVE;
 }
 
@@ -212,11 +281,10 @@ static void take_algorithm(struct search *search, const char *name)
 static void answer_cb(struct peer_request *request, enum error error, const struct reason *why)
 {
     struct search *search = container_of(request, struct search, request);
-    const char *text = error == OK ? peer_answer_header(request, UPLOAD_PRESENCE_HEADER) : "";
-    uint64_t presence = UPLOAD_UNKNOWN;
-    bool has_answered = bytes_to_uint(bytes_of_string(text), &presence) == OK;
+    uint64_t presence;
+    bool has_answered = read_presence(request, error, &presence);
 
-    search_note(search, presence);
+    search_note(search, search->member, presence);
     if (error == ERROR_CANCELED) {
         search_fail(search, ERROR_PEER, why);
     } else if (presence == UPLOAD_HANDED_OVER) {
@@ -238,8 +306,6 @@ static void ask(struct exchange *exchange, uint64_t member)
 {
     static const struct peer_events events = {.done = answer_cb};
     struct search *search = exchange_data(exchange);
-    char target[64 + UPLOAD_UUID_SIZE];
-    bool is_claim;
 
     if (exchange_is_gone(exchange) || peers_is_closing(search->worker->peers)) {
         search_fail(search, ERROR_PEER, &(struct reason){"this node is stopping; try again"});
@@ -248,17 +314,9 @@ static void ask(struct exchange *exchange, uint64_t member)
     if (member == search->origin && search->need == UPLOAD_NEEDS_PLACE) {
         tentative_begin(search);
     }
-    is_claim = member == search->origin && search->tentative != NULL;
     search->member = member;
-    snprintf(target, sizeof target, "/internal/v1/open-uploads/" BYTES_FMT,
-             BYTES_ARG(search->uuid));
-    peer_request_init(&search->request, member, is_claim ? "POST" : "GET", target, &events);
-    if (is_claim) {
-        peer_request_header(&search->request, UPLOAD_USER_HEADER, exchange_actor(exchange));
-        peer_request_header(&search->request, UPLOAD_REPOSITORY_HEADER,
-                            exchange_parameter(exchange, "name"));
-    }
-    peer_request_start(search->worker->peers, &search->request);
+    search_send(search, member == search->origin && search->tentative != NULL ? "POST" : "GET",
+                &events);
 }
 
 static void search_start(struct exchange *exchange, uint64_t origin, enum upload_need need,
@@ -270,7 +328,9 @@ static void search_start(struct exchange *exchange, uint64_t origin, enum upload
     uint64_t members[PEERS_MAX];
     struct search *search;
 
-    if (presence == UPLOAD_HERE) {
+    /* If a resumable id names another member, that one may have taken the upload over from here. */
+    if (presence == UPLOAD_HERE &&
+        (origin == peers_self(worker->peers) || !upload_id_is_resumable(uuid))) {
         serve(exchange);
         return;
     }
@@ -281,7 +341,7 @@ static void search_start(struct exchange *exchange, uint64_t origin, enum upload
                               .need = need,
                               .serve = serve,
                               .origin = origin};
-    search_note(search, presence);
+    search_note(search, peers_self(worker->peers), presence);
     PRE(exchange_data(exchange) == NULL);
     exchange_set_data(exchange, search, NULL);
     exchange_hold(exchange);
@@ -307,8 +367,9 @@ void upload_owner_find(struct exchange *exchange, enum upload_need need,
     } else if (upload_id_is_movable(worker, uuid, exchange_named(exchange),
                                     exchange_actor(exchange))) {
         search_start(exchange, member, need, serve);
-    } else if (upload_id_may_have_moved(uuid)) {
-        /* Its key may have been forgotten. It can still find its upload, but cannot begin one. */
+    } else if (upload_id_is_resumable(uuid) || upload_id_may_have_moved(uuid)) {
+        /* The key of a movable id may have been forgotten. Both can still find their upload, but
+         * cannot begin one. */
         search_start(exchange, member, UPLOAD_NEEDS_BYTES, serve);
     } else if (member != peers_self(worker->peers)) {
         proxy_to_owner(exchange, member);

@@ -36,12 +36,14 @@
 /* Tells the client how to continue an upload on this node that has size bytes. */
 static void set_progress(struct exchange *exchange, const char *uuid, uint64_t size)
 {
+    uint64_t self = peers_self(exchange_worker(exchange)->peers);
     /* Once there are bytes, no other node may take the upload for an empty one. */
-    const struct upload_id fixed =
-        upload_id_fixed(bytes_of_string(uuid), peers_self(exchange_worker(exchange)->peers));
+    const struct upload_id own = size < UPLOAD_LARGE
+                                     ? upload_id_fixed(bytes_of_string(uuid), self)
+                                     : upload_id_resumable(bytes_of_string(uuid), self);
 
     exchange_set_header(exchange, "Location", "/v2/" BYTES_FMT "/blobs/uploads/%s",
-                        BYTES_ARG(exchange_named(exchange)), size > 0 ? fixed.text : uuid);
+                        BYTES_ARG(exchange_named(exchange)), size > 0 ? own.text : uuid);
     exchange_set_header(exchange, "Docker-Upload-UUID", "%s", uuid);
     /* Docker's client cannot parse "0--1" for an empty session, so send "0-0". */
     exchange_set_header(exchange, "Range", "0-%" PRIu64, size > 0 ? size - 1 : 0);

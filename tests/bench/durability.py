@@ -289,23 +289,24 @@ def bench_large_image(options, say):
     if shutil.which("skopeo") is None:
         raise rivals.Missing("skopeo is not installed")
     most = large_image.MEMORY_MOST
-    say("## Large images")
+    say("## Large models")
     say()
     say(f"{options.layers} layers of {options.layer_gb:g} GB. Peak anonymous resident memory in MiB, sampled every "
         f"50 ms, may reach {most}; {options.busy()}:")
     say()
-    say("| | seconds | node 1 | node 2 | node 3 |")
-    say("|---|---|---|---|---|")
+    say("| | seconds | node 1 | node 2 | node 3 | small pulls: p99 in ms | slowest |")
+    say("|---|---|---|---|---|---|---|")
     with contextlib.closing(caisson.Cluster(3, extra="scrub_rate: 0\n")) as cluster, \
             tempfile.TemporaryDirectory(prefix="caisson-bench.") as at:
-        image = large_image.Image(cluster, options.layers, round(options.layer_gb * 1e9 / MIB), at)
-        for what, work in image.life():
-            with Watch(cluster) as watch:
+        model = large_image.Model(cluster, options.layers, round(options.layer_gb * 1e9 / MIB), at)
+        for what, work in model.life():
+            with large_image.SmallPulls(cluster) as pulls, Watch(cluster) as watch:
                 begun = time.perf_counter()
                 work()
                 took = time.perf_counter() - begun
             say(f"| {what} | {took:.1f} | " + " | ".join(
-                f"{value:.1f}" if value < most else f"**{value:.1f}**" for value in watch.most) + " |")
+                f"{value:.1f}" if value < most else f"**{value:.1f}**" for value in watch.most) +
+                f" | {pulls.times[len(pulls.times) * 99 // 100]:.0f} | {pulls.times[-1]:.0f} |")
     say()
 
 

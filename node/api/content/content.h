@@ -34,6 +34,7 @@ extern const struct route routes_storage[];
  *   GET    /internal/v1/open-uploads        {"uploads"} of this node
  *   GET    /internal/v1/open-uploads/{id}   uploads_presence(), in a header
  *   POST   /internal/v1/open-uploads/{id}   the same, after trying uploads_hand_over()
+ *   PUT    /internal/v1/open-uploads/{id}   the result of upload_take_over(), in that header
  *   DELETE /internal/v1/open-uploads/{id} */
 extern const struct route routes_uploads[];
 extern const struct route routes_uploads_of_peers[];

@@ -244,7 +244,7 @@ static void put_upload(struct exchange *exchange)
     }
     error = session_adopt(worker->content->uploads, exchange_parameter(exchange, "id"),
                           exchange_actor(exchange), exchange_header(exchange, UPLOAD_USER_HEADER),
-                          &session, &why);
+                          exchange_header(exchange, UPLOAD_REPOSITORY_HEADER), &session, &why);
     if (error != OK) {
         exchange_fail(exchange, error, &why);
         return;

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "node/content/content.h"
 #include "node/content/relay_targets.h"
+#include "node/content/upload_takeover.h"
 #include "node/content/uploads.h"
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"
@@ -230,10 +231,19 @@ static void post_claim(struct exchange *exchange)
     }
 }
 
+static void put_takeover(struct exchange *exchange)
+{
+    answer_presence(exchange,
+                    upload_take_over(exchange_worker(exchange), exchange_parameter(exchange, "id"),
+                                     exchange_header(exchange, UPLOAD_REPOSITORY_HEADER),
+                                     exchange_header(exchange, UPLOAD_USER_HEADER)));
+}
+
 const struct route routes_uploads_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/open-uploads", ACCESS_PEER, get_for_peer),
     ROUTE(HTTP_GET_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, get_presence),
     ROUTE(HTTP_POST_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, post_claim),
+    ROUTE(HTTP_PUT_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, put_takeover),
     ROUTE(HTTP_DELETE_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, delete_for_peer),
     {},
 };

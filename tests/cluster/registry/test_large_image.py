@@ -1,4 +1,4 @@
-"""An image whose layers are larger than a node's memory limit (tests/support/cluster/large_image.py)."""
+"""A model whose layers are larger than a node's memory limit (tests/support/cluster/large_image.py)."""
 import pytest
 
 import large_image
@@ -11,8 +11,8 @@ pytestmark = pytest.mark.long
 def test_a_node_needs_little_memory_for_large_layers(fresh_cluster, tmp_path):
     need("skopeo")
     cluster = fresh_cluster()
-    image = large_image.Image(cluster, layers=1, mib=120, directory=tmp_path)
-    for what, work in image.life():
+    model = large_image.Model(cluster, layers=1, mib=120, directory=tmp_path)
+    for what, work in model.life():
         with large_image.Watch(cluster) as watch:
             work()
         assert 0 < max(watch.most) < large_image.MEMORY_MOST, (what, watch.most)

@@ -330,7 +330,7 @@ static const struct expected {
     {PUT | DELETE, "/internal/v1/uploads/{id}", ACCESS_PEER},
     {POST, "/internal/v1/uploads/{id}/commit", ACCESS_PEER},
     {GET, "/internal/v1/open-uploads", ACCESS_PEER},
-    {GET | POST | DELETE, "/internal/v1/open-uploads/{id}", ACCESS_PEER},
+    {GET | POST | PUT | DELETE, "/internal/v1/open-uploads/{id}", ACCESS_PEER},
     {GET, "/internal/v1/refusals/{request}", ACCESS_PEER},
     {GET, "/internal/v1/remote/answers/{question}", ACCESS_PEER},
     {GET, "/internal/v1/remote/blobs/{digest}", ACCESS_PEER},

@@ -158,14 +158,15 @@ static void test_down__an_upload_that_was_given_up_does_not_begin_again(void **)
 {
     static const char uuid[] = "00000000000000aa-0123456789abcdef0123456789abcdef";
     struct bytes id = BYTES_LITERAL(uuid), node = BYTES_LITERAL("another node");
+    struct bytes user = BYTES_LITERAL("user"), repository = BYTES_LITERAL("app");
     struct uploads *uploads = cluster.nodes[0].content.uploads;
     struct session *session;
     struct reason why;
 
-    assert_int_equal(session_adopt(uploads, id, node, BYTES_LITERAL("user"), &session, &why), OK);
+    assert_int_equal(session_adopt(uploads, id, node, user, repository, &session, &why), OK);
     session_checkin(session, NULL);
     session_cancel(uploads, id, node, NULL);
-    assert_int_equal(session_adopt(uploads, id, node, BYTES_LITERAL("user"), &session, &why),
+    assert_int_equal(session_adopt(uploads, id, node, user, repository, &session, &why),
                      ERROR_UPLOAD_UNKNOWN);
 }
 
