@@ -417,26 +417,12 @@ static void cleaner_thread(void *data)
     struct canary_client *client = data;
     const struct drill_setup *setup = client->canary->setup;
     const uint64_t end_us = 2 * drill_now_us(setup) + CLEAN_MS * UINT64_C(1000);
-    char path[PATH_SIZE], digest[DIGEST_TEXT_MAX];
-    struct drill_call call = {.method = "DELETE",
-                              .node = client->number % (unsigned)setup->n_nodes,
-                              .path = path,
-                              .timeout_ms = setup->timeout_ms};
+    unsigned node = client->number % (unsigned)setup->n_nodes;
 
-    for (size_t failures = 0;
-         client->n_pushed > 0 && failures < setup->n_nodes && drill_now_us(setup) < end_us;) {
-        long status;
-
-        digest_format(&client->pushed[client->n_pushed - 1].digest, digest);
-        snprintf(path, sizeof path, "/v2/%s/manifests/%s", setup->repository, digest);
-        status = drill_http_call(&client->http, &call);
-        if (status == 202 || status == 404) {
-            client->n_pushed--;
-            failures = 0;
-        } else {
-            call.node = (call.node + 1) % (unsigned)setup->n_nodes;
-            failures++;
-        }
+    while (client->n_pushed > 0 && drill_now_us(setup) < end_us &&
+           drill_http_delete_manifest(&client->http, setup->repository,
+                                      &client->pushed[client->n_pushed - 1].digest, &node)) {
+        client->n_pushed--;
     }
 }
 

@@ -49,7 +49,7 @@ static struct {
 
 #define EXIT_CODES                                                                                 \
     "Exit codes: 0 if the drill passed; 1 if it could not run, did not observe a\n"                \
-    "fault, or a layer transfer failed; 2 if a limit was exceeded; 5 if no node\n"                 \
+    "fault, or a layer or promotion failed; 2 if a limit was exceeded; 5 if no node\n"             \
     "responded; 6 if an acknowledged write was lost, a read was stale, or the history\n"           \
     "is not linearizable; 64 if the command line is invalid.\n"
 
@@ -58,7 +58,7 @@ static const char *const usage =
     "\n"
     "Injects failures while test clients push and read, checks their results, and\n"
     "measures interruptions. A drill passes only if each failure took effect, and\n"
-    "layers could be pushed and pulled through every node.\n"
+    "images could be pushed, promoted and pulled.\n"
     "\n"
     "Kinds of failure, run in the order given (default: handover):\n"
     "\n"
@@ -476,6 +476,12 @@ static int run_faults(struct drill_command *drill, struct reason *why)
     code = end(drill, result, error, why);
     if (result->not_deleted > 0) {
         fprintf(stderr, "%zu canary manifests could not be deleted from %s\n", result->not_deleted,
+                drill->setup.repository);
+    }
+    if (result->has_left_promotions) {
+        fprintf(stderr,
+                "The drill could not clean up: delete the pipeline " DRILL_PIPELINE
+                " and the repository %s/promoted\n",
                 drill->setup.repository);
     }
     drill_result_release(result);

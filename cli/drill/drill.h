@@ -17,6 +17,8 @@ constexpr unsigned DRILL_BALANCER = DRILL_NODES_MAX; /* Stands for it in place o
 constexpr int DRILL_STEPS_MAX = 64;
 constexpr int DRILL_EVENTS_MAX = 1024;
 constexpr int DRILL_KEYS = 4;
+constexpr int DRILL_PROVE_MS = 20000; /* Time limit for repeating one request, besides its own. */
+constexpr int DRILL_RETRY_MS = 100;
 #define DRILL_TAG_PREFIX "canary-"
 
 struct drill_node {

@@ -489,6 +489,7 @@ static void write_steps(const json_t *report, struct buffer *out)
 static void write_proof(const json_t *report, struct buffer *out)
 {
     const json_t *operations = json_object_get(report, "operations"), *count;
+    char promotions[DRILL_SENTENCE_SIZE];
     const char *name;
 
     buffer_print(
@@ -515,6 +516,11 @@ static void write_proof(const json_t *report, struct buffer *out)
                      json_member_int(layers, "pushed", 0),
                      json_member_int(layers, "size", 0) / 1024,
                      json_member_int(layers, "pulled", 0));
+    }
+    if (drill_promotions_describe(report, promotions)) {
+        buffer_append_string(out, "<p>Promotions: ");
+        escape(out, promotions);
+        buffer_append_string(out, ".</p>");
     }
     json_object_foreach(json_object_get(report, "error_classes"), name, count)
     {

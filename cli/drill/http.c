@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "cli/client.h"
@@ -122,4 +123,31 @@ json_t *drill_http_json(struct drill_http *http, unsigned node, const char *path
         return NULL;
     }
     return body;
+}
+
+bool drill_http_delete(struct drill_http *http, const char *path, unsigned *node)
+{
+    const struct drill_setup *setup = http->setup;
+
+    for (size_t tries = 0; tries < setup->n_nodes; tries++) {
+        const struct drill_call call = {
+            .method = "DELETE", .node = *node, .path = path, .timeout_ms = setup->timeout_ms};
+        long status = drill_http_call(http, &call);
+
+        if (status == 202 || status == 204 || status == 404) {
+            return true;
+        }
+        *node = (*node + 1) % (unsigned)setup->n_nodes;
+    }
+    return false;
+}
+
+bool drill_http_delete_manifest(struct drill_http *http, const char *repository,
+                                const struct digest *digest, unsigned *node)
+{
+    char path[512], text[DIGEST_TEXT_MAX];
+
+    digest_format(digest, text);
+    snprintf(path, sizeof path, "/v2/%s/manifests/%s", repository, text);
+    return drill_http_delete(http, path, node);
 }

@@ -6,6 +6,7 @@
 
 /* The HTTP client of a drill: blocking, one for each thread. */
 
+struct digest;
 struct drill_call;
 struct drill_http;
 struct drill_setup;
@@ -24,5 +25,10 @@ const char *drill_http_reason(const struct drill_http *http, struct reason *out)
  * (json_decref). */
 json_t *drill_http_json(struct drill_http *http, unsigned node, const char *path,
                         uint64_t timeout_ms);
+/* Deletes what is at the path, or a manifest. They begin at *node, and advance it after a failure.
+ * False: every node of the active site has failed. */
+bool drill_http_delete(struct drill_http *http, const char *path, unsigned *node);
+bool drill_http_delete_manifest(struct drill_http *http, const char *repository,
+                                const struct digest *digest, unsigned *node);
 
 #endif

@@ -12,6 +12,7 @@
 #include "cli/drill/history.h"
 #include "cli/drill/http.h"
 #include "cli/drill/nodes.h"
+#include "cli/drill/promotions.h"
 #include "cli/drill/signals.h"
 
 #include <stdio.h>
@@ -21,8 +22,6 @@
 constexpr int PACE_MS = 400;
 constexpr int RUSH_PACE_MS = 40;
 constexpr int POLL_MS = 20;
-constexpr int RETRY_MS = 100;
-constexpr int PROVE_MS = 20000; /* Time limit for repeating one request, besides its own. */
 constexpr int FINAL_MS = 10000;
 constexpr int FIRST_CLIENT = 100; /* Their numbers in the history, after those of the canary. */
 
@@ -91,15 +90,15 @@ static struct layer *new_layer(struct layer_client *client)
     return layer;
 }
 
-static long call_manifest(struct layer_client *client, const char *method, unsigned node,
-                          const struct layer *layer, struct bytes body)
+static long put_manifest(struct layer_client *client, unsigned node, const struct layer *layer,
+                         struct bytes body)
 {
     const struct drill_setup *setup = client->layers->setup;
     char path[PATH_SIZE], digest[DIGEST_TEXT_MAX];
-    const struct drill_call call = {.method = method,
+    const struct drill_call call = {.method = "PUT",
                                     .node = node,
                                     .path = path,
-                                    .content_type = body.size > 0 ? CANARY_MANIFEST : NULL,
+                                    .content_type = CANARY_MANIFEST,
                                     .body = body,
                                     .timeout_ms = setup->timeout_ms};
 
@@ -133,7 +132,7 @@ static bool push(struct layer_client *client, unsigned node, struct layer *layer
                  digest, DRILL_LAYER_SIZE, setup->id);
         digest_of(DIGEST_SHA256, bytes_of_string(manifest), &layer->manifest);
         layer->has_manifest = true;
-        operation.status = call_manifest(client, "PUT", node, layer, bytes_of_string(manifest));
+        operation.status = put_manifest(client, node, layer, bytes_of_string(manifest));
     }
     atomic_store(&layer->is_acknowledged, operation.status == 201);
     return record(client, &operation, operation.status == 201);
@@ -233,8 +232,10 @@ struct drill_layers *drill_layers_start(const struct drill_setup *setup,
 
     layers->setup = setup;
     layers->history = history;
-    layers->capacity = drill_count_nodes(setup) *
-                       (1 + DRILL_STEPS_MAX * (DRILL_LAYERS_PER_STEP + DRILL_LAYERS_PER_RUSH + 2));
+    layers->capacity =
+        DRILL_PROMOTIONS_MAX +
+        drill_count_nodes(setup) *
+            (1 + DRILL_STEPS_MAX * (DRILL_LAYERS_PER_STEP + DRILL_LAYERS_PER_RUSH + 2));
     layers->all = memory_zero_array(layers->capacity, sizeof *layers->all);
     open_client(layers, DRILL_NODES_MAX, &layers->own);
     for (unsigned i = 0; i < setup->n_nodes; i++) {
@@ -258,7 +259,7 @@ void drill_layers_begin_step(struct drill_layers *layers)
 
 enum error drill_layers_rush(struct drill_layers *layers, struct reason *why)
 {
-    uint64_t end_ms = clock_monotonic_ms() + PROVE_MS + layers->setup->timeout_ms;
+    uint64_t end_ms = clock_monotonic_ms() + DRILL_PROVE_MS + layers->setup->timeout_ms;
     enum error error = OK;
 
     for (size_t i = 0; i < layers->setup->n_nodes; i++) {
@@ -284,7 +285,7 @@ static enum error insist(struct drill_layers *layers,
                          bool (*attempt)(struct layer_client *, unsigned, struct layer *),
                          unsigned node, struct layer *layer, struct reason *why)
 {
-    uint64_t end_ms = clock_monotonic_ms() + PROVE_MS + layers->setup->timeout_ms;
+    uint64_t end_ms = clock_monotonic_ms() + DRILL_PROVE_MS + layers->setup->timeout_ms;
     enum error error = OK;
 
     while (error == OK && !attempt(&layers->own, node, layer)) {
@@ -295,7 +296,7 @@ static enum error insist(struct drill_layers *layers,
                         attempt == push ? "pushed" : "pulled", layers->setup->nodes[node].name,
                         layers->own.http.error);
         }
-        error = drill_sleep(RETRY_MS, why);
+        error = drill_sleep(DRILL_RETRY_MS, why);
     }
     return error;
 }
@@ -390,7 +391,7 @@ static bool pull_all(struct drill_layers *layers, unsigned node)
                !pull_with_status(&layers->own, node, layer, &status)) {
             end_ms = end_ms == 0 ? clock_monotonic_ms() + FINAL_MS : end_ms;
             if (clock_monotonic_ms() < end_ms) {
-                uv_sleep(RETRY_MS);
+                uv_sleep(DRILL_RETRY_MS);
             } else if (status == 0) {
                 return false;
             } else {
@@ -404,20 +405,14 @@ static bool pull_all(struct drill_layers *layers, unsigned node)
 /* Returns the number of manifests that stay. Gives up once every node has failed in a row. */
 static size_t delete_all(struct drill_layers *layers)
 {
-    size_t left = 0, failures = 0, n_nodes = layers->setup->n_nodes;
     unsigned node = 0;
+    size_t left = 0;
 
     for (size_t i = 0; i < atomic_load(&layers->n); i++) {
-        bool is_there = layers->all[i].has_manifest;
-
-        while (is_there && failures < n_nodes) {
-            long status = call_manifest(&layers->own, "DELETE", node, &layers->all[i], BYTES_NONE);
-
-            is_there = status != 202 && status != 404;
-            failures = is_there ? failures + 1 : 0;
-            node = is_there ? (node + 1) % (unsigned)n_nodes : node;
-        }
-        left += is_there;
+        left +=
+            layers->all[i].has_manifest &&
+            (left > 0 || !drill_http_delete_manifest(&layers->own.http, layers->setup->repository,
+                                                     &layers->all[i].manifest, &node));
     }
     return left;
 }

@@ -46,9 +46,9 @@ enum error drill_layers_rush(struct drill_layers *layers, struct reason *why);
 enum error drill_layers_prove(struct drill_layers *layers, uint32_t except, struct reason *why);
 /* The same through the nodes of the standby site, at most once for each step. */
 enum error drill_layers_prove_standby(struct drill_layers *layers, struct reason *why);
-/* Push one new image through the node, and return the digests of its layer and its manifest. At
- * most DRILL_LAYERS_PER_RUSH times in a step without a rush. The errors are as for
- * drill_layers_prove(). */
+/* Push one new image through the node, and return the digests of its layer and its manifest. Once
+ * for each promotion, and at most DRILL_LAYERS_PER_RUSH more times in a step without a rush. The
+ * errors are as for drill_layers_prove(). */
 enum error drill_layers_push(struct drill_layers *layers, unsigned node, struct digest *layer,
                              struct digest *manifest, struct reason *why);
 /* Wait for the pushes under way, and pull every acknowledged layer through each node. Sets

@@ -9,6 +9,7 @@
 #include "cli/drill/layers.h"
 #include "cli/drill/measure.h"
 #include "cli/drill/nodes.h"
+#include "cli/drill/promotions.h"
 #include "cli/drill/run.h"
 #include "cli/drill/standby.h"
 #include "cli/drill/take_over.h"
@@ -293,6 +294,13 @@ static void add_counts(json_t *report, const struct drill_history *history)
                           (json_int_t)counts.layers_pulled, "size", (json_int_t)DRILL_LAYER_SIZE));
 }
 
+static json_t *promotions_json(const struct drill_promotions *promotions)
+{
+    return json_pack("{s:I, s:I, s:s?}", "committed", (json_int_t)promotions->n_committed,
+                     "during_failures", (json_int_t)promotions->n_during_failures, "refusal",
+                     promotions->refusal.text[0] != '\0' ? promotions->refusal.text : NULL);
+}
+
 /* Copy the worst value of the steps that have this key to the report. It is null if one of them has
  * none. */
 static void add_worst(json_t *report, const char *key)
@@ -486,6 +494,7 @@ json_t *drill_report_json(const struct drill_setup *setup, const struct drill_re
     json_object_set_new(report, "operations", operations);
     json_object_set_new(report, "error_classes", errors_json(&result->history, true));
     add_counts(report, &result->history);
+    json_object_set_new(report, "promotions", promotions_json(&result->promotions));
     json_object_set_new(report, "events", events_json(setup, &result->watch));
     json_object_set_new(report, "timeline", timeline_json(result));
     json_object_set_new(report, "limits",

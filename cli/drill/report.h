@@ -35,6 +35,9 @@ const char *drill_reason_shown(const char *stored, struct reason *shown);
 /* Writes a sentence that says what a report's step has proven about a zone or a site. Returns false
  * if the step is about neither. */
 bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE]);
+/* Writes what the drill has promoted, such as "3, with 1 during a failure". Returns false for a
+ * report of a version that did not promote. */
+bool drill_promotions_describe(const json_t *report, char out[DRILL_SENTENCE_SIZE]);
 /* The report as plain text. Missing members are shown as "-", since another version may
  * have written the document. */
 void drill_report_text(const json_t *report, struct buffer *out);

@@ -14,6 +14,7 @@
 #include "cli/drill/layers.h"
 #include "cli/drill/measure.h"
 #include "cli/drill/nodes.h"
+#include "cli/drill/promotions.h"
 #include "cli/drill/proof.h"
 #include "cli/drill/repository.h"
 #include "cli/drill/signals.h"
@@ -275,6 +276,10 @@ static enum error prove_service(struct run *run, uint32_t except, struct reason 
 {
     enum error error = drill_layers_prove(run->layers, except, why);
 
+    if (error == OK) {
+        error =
+            drill_promotions_prove(&run->result->promotions, &run->http, run->layers, except, why);
+    }
     return error == OK ? wait_for_canary(run, why) : error;
 }
 
@@ -682,8 +687,9 @@ static void finish(struct run *run, struct drill_canary *canary)
 
     tell(run, "read everything one last time");
     drill_canary_finish(canary, &result->lost_content, &result->unread);
+    result->has_left_promotions = !drill_promotions_clean(&result->promotions, &run->http);
     drill_layers_finish(run->layers, &layers);
-    result->lost_content += layers.lost;
+    result->lost_content += layers.lost + result->promotions.is_lost;
     result->unread = layers.unread > result->unread ? layers.unread : result->unread;
     result->not_deleted = drill_canary_clean(canary) + layers.not_deleted;
     drill_check(&result->history, &result->check);
@@ -745,6 +751,9 @@ enum error drill_run(const struct drill_setup *setup, const struct drill_faults 
     if (error == OK) {
         run.layers = drill_layers_start(setup, &result->history);
         error = drill_layers_prove(run.layers, DRILL_NO_NODES, why);
+    }
+    if (error == OK) {
+        error = drill_promotions_start(&result->promotions, &run.http, run.layers, why);
     }
     result->from_us = drill_now_us(setup);
     if (error == OK) {

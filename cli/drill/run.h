@@ -7,6 +7,7 @@
 #include "cli/drill/faults.h"
 #include "cli/drill/history.h"
 #include "cli/drill/measure.h"
+#include "cli/drill/promotions.h"
 #include "cli/drill/proof.h"
 #include "cli/drill/standby.h"
 #include "cli/drill/take_over.h"
@@ -42,10 +43,12 @@ struct drill_result {
     struct drill_history history;
     struct drill_watch watch;
     struct drill_check check;
-    uint64_t lost_content;   /* Acknowledged manifests and layers that a node did not return. */
-    uint64_t unread;         /* Nodes where some tags could not be read at the end. */
-    size_t not_deleted;      /* Canary manifests that are still there. */
-    uint64_t from_us, to_us; /* Start and end of the canary. */
+    struct drill_promotions promotions;
+    bool has_left_promotions; /* Their pipeline or their images are still there. */
+    uint64_t lost_content;    /* Acknowledged manifests and layers that a node did not return. */
+    uint64_t unread;          /* Nodes where some tags could not be read at the end. */
+    size_t not_deleted;       /* Canary manifests that are still there. */
+    uint64_t from_us, to_us;  /* Start and end of the canary. */
 };
 
 /* result is filled as far as the run got, even on failure; always drill_result_release() it.

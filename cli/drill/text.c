@@ -123,6 +123,21 @@ bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE])
     return true;
 }
 
+bool drill_promotions_describe(const json_t *report, char out[DRILL_SENTENCE_SIZE])
+{
+    const json_t *promotions = json_object_get(report, "promotions");
+
+    if (json_member_string(promotions, "refusal") != NULL) {
+        snprintf(out, DRILL_SENTENCE_SIZE, "NOT TESTED: %.500s", cli_text(promotions, "refusal"));
+    } else {
+        snprintf(out, DRILL_SENTENCE_SIZE, "%" PRId64 ", with %" PRId64 " during a failure",
+                 json_member_int(promotions, "committed", 0),
+                 json_member_int(promotions, "during_failures", 0));
+    }
+    controls_hide(out);
+    return promotions != NULL;
+}
+
 static const struct cli_column step_columns[STEP_COLUMNS + 1] = {
     {"DRILL"},    {"NODE"},   {"LEADER", .is_minor = true},   {"WRITE GAP"},
     {"READ GAP"}, {"ERRORS"}, {"EXPECTED", .is_minor = true}, {"OBSERVED"},
@@ -233,6 +248,7 @@ static void write_figures(const json_t *report, struct buffer *out)
     const json_t *operations = json_object_get(report, "operations");
     const json_t *layers = json_object_get(report, "layers"), *count;
     bool is_new = drill_report_has_proof_fields(report);
+    char promotions[DRILL_SENTENCE_SIZE];
     const char *name;
 
     buffer_append_byte(out, '\n');
@@ -263,6 +279,9 @@ static void write_figures(const json_t *report, struct buffer *out)
                      " pushed, %" PRId64 " pulled and verified\n",
                      json_member_int(report, "expected_errors", 0),
                      json_member_int(layers, "pushed", 0), json_member_int(layers, "pulled", 0));
+    }
+    if (drill_promotions_describe(report, promotions)) {
+        buffer_print(out, "Promotions                %s\n", promotions);
     }
     buffer_print(out,
                  "Acknowledged writes lost  %" PRId64 "\nStale reads               %" PRId64 "\n",

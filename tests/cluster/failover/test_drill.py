@@ -16,6 +16,7 @@ import threading
 import pytest
 
 import caisson
+import command
 import reverse_proxies
 import rights
 
@@ -82,7 +83,8 @@ def test_a_throw_away_cluster_is_drilled(local, tmp_path):
     operations = [json.loads(line) for line in (out / "operations.jsonl").read_text().splitlines()]
     assert {one["kind"] for one in operations} == {"push", "swap", "read", "list", "push-layer", "pull-layer"}
     assert report["proven"] and report["layers"]["size"] > 64 * 1024
-    assert report["layers"]["pushed"] <= 3 * (1 + 10 * len(kinds))
+    assert report["promotions"] == {"committed": 7, "during_failures": 2, "refusal": None}
+    assert report["layers"]["pushed"] <= 3 * (1 + 10 * len(kinds)) + 7
     assert [step["observed"] for step in report["steps"]] == ["new leader", "away", "away", "restarted"]
     for step in report["steps"]:
         assert step["from_ms"] <= step["write_gap_from_ms"] + step["write_gap_ms"] + 1 <= step["to_ms"] + 2, step
@@ -95,7 +97,7 @@ def test_a_throw_away_cluster_is_drilled(local, tmp_path):
     assert sum(one.get("final", False) for one in operations) >= 15
     assert "PASSED" in (out / "report.txt").read_text()
     page = (out / "report.html").read_text()
-    assert "<svg" in page and "kill-leader" in page
+    assert "<svg" in page and "kill-leader" in page and "Promotions: 7, with 2 during a failure" in page
     assert all(f"<title>{phase}: " in page for phase in ("fault", "election", "write gap", "recovery"))
     assert not re.search(r"<script|https?://|@import|url\(", page), "the page fetches something"
 
@@ -226,14 +228,14 @@ def test_a_limit_that_nothing_can_meet_is_missed(run, login):
 
 class Front(http.server.ThreadingHTTPServer):
     """A proxy in front of node 1, which the cluster also advertises. After leadership has moved, it refuses to GET
-    manifests whose path contains `lost`. `layers`: "refused" for uploads of layers, "damaged" for their pulls.
-    While the file `hung` exists, the node seems to have a disk that hangs."""
+    manifests whose path contains `lost`, with `status`. `layers`: "refused" for uploads of layers, "damaged" for their
+    pulls. While the file `hung` exists, the node seems to have a disk that hangs."""
     daemon_threads = True
 
-    def __init__(self, cluster, lost, layers=None, hung=None):
+    def __init__(self, cluster, lost, layers=None, hung=None, status=503):
         super().__init__(("127.0.0.1", 0), FrontHandler)
         self.cluster, self.lost, self.is_late = cluster, lost, False
-        self.layers, self.hung = layers, hung
+        self.layers, self.hung, self.status = layers, hung, status
         self.address = f"127.0.0.1:{self.server_address[1]}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -248,7 +250,7 @@ class FrontHandler(http.server.BaseHTTPRequestHandler):
         if is_hung and self.path == "/readyz":
             status, headers, body = 503, {}, b"a sentence that may change\n"
         elif front.is_late and self.command == "GET" and f"/manifests/{front.lost}" in self.path:
-            status, headers, body = 503, {}, b"{}"
+            status, headers, body = front.status, {}, b"{}"
         elif front.layers == "refused" and len(body) > 64 * 1024:
             status, headers, body = 503, {}, b"{}"
         else:
@@ -307,6 +309,15 @@ def test_what_a_node_does_not_give_at_the_end_is_no_pass(run, login, cluster, lo
         done = run("drill", "run", *QUICK, "--no-record", "--server", f"http://{front.address}", *login[2:])
         front.shutdown()
     assert done.returncode == code and why in done.stdout, done.stdout + done.stderr
+
+
+@pytest.mark.slow
+def test_a_promotion_that_a_node_forgets_is_lost(run, login, cluster):
+    with Front(cluster, "drill-", status=404) as front:
+        let_node_1_lead(cluster)
+        done = run("drill", "run", *QUICK, "--no-record", "--server", f"http://{front.address}", *login[2:])
+        front.shutdown()
+    assert done.returncode == 6 and "node-1 does not return a promoted image" in done.stdout, done.stdout + done.stderr
 
 
 @pytest.mark.slow
@@ -427,7 +438,29 @@ def test_the_canary_leaves_nothing(run, login, cluster):
     assert done.returncode == 0, done.stdout + done.stderr
     assert cluster.call(2, "/v2/canary/clean/tags/list").json()["tags"] in ([], None)
     assert "could not be deleted" not in done.stderr
-    assert cluster.call(2, "/api/v1/images?repository=canary/clean").json()["images"] == []
+    assert "Promotions                2, with 0 during a failure\n" in done.stdout
+    for repository in ("canary/clean", "canary/clean/promoted"):
+        assert cluster.call(2, f"/api/v1/images?repository={repository}").json()["images"] == []
+    assert cluster.call(2, "/api/v1/pipelines/caisson-drill").status == 404
+
+
+@pytest.mark.slow
+def test_a_drill_that_may_not_promote_says_so(run, login, cluster):
+    stages = [{"name": "dev", "repos": "taken-dev/*"}, {"name": "prod", "repos": "taken-prod/*"}]
+    assert cluster.call(1, "/api/v1/pipelines/taken", "PUT", {"stages": stages}).status == 200
+    done = run("drill", "run", *QUICK, "--repository", "taken-dev/web", "--no-record", *login)
+    assert done.returncode == 0 and re.search("Promotions +NOT TESTED: .*taken", done.stdout), done.stdout + done.stderr
+    assert cluster.call(1, "/api/v1/pipelines/taken", "DELETE").status == 204
+
+
+@pytest.mark.long
+def test_a_cluster_with_a_witness_promotes_without_a_server(run, fresh_cluster, tmp_path):
+    cluster = fresh_cluster(witness=True)
+    cluster.make_leader(1)
+    cluster.expect_exit(1)
+    done = run("drill", "run", "kill-leader", *QUICK, "--cluster-dir", cluster.dir, "--yes", "--report", tmp_path,
+               env=command.environment(cluster), timeout=300)
+    assert verdict(done, tmp_path)["promotions"]["during_failures"] == 1
 
 
 def test_no_canary_is_promoted(run, login, cluster):
