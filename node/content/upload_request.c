@@ -446,6 +446,14 @@ static void body_end(struct exchange *exchange, enum error error)
     upload_request_next(request);
 }
 
+/* A node that hangs or has lost power does not end the request with which it sends a copy. */
+static bool body_is_given_up(struct exchange *exchange)
+{
+    const struct upload_request *request = exchange_data(exchange);
+
+    return !request->is_over && request->session->is_wanted;
+}
+
 /* A small upload of a client only stays in memory on a node that should have its content. While
  * many copies are sent from memory, further ones are staged, which leaves out nodes that are too
  * slow. */
@@ -471,7 +479,8 @@ void upload_take_algorithm(struct session *session, struct exchange *exchange)
 
 void upload_request_body(struct upload_request *request, bool is_relayed, upload_request_cb stored)
 {
-    static const struct exchange_sink sink = {.piece = body_piece, .end = body_end};
+    static const struct exchange_sink sink = {
+        .piece = body_piece, .end = body_end, .is_given_up = body_is_given_up};
 
     PRE(request->session->state == SESSION_OPEN);
     request->stored = stored;

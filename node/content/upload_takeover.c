@@ -47,6 +47,7 @@ enum upload_presence upload_take_over(struct worker *worker, struct bytes uuid,
                !bytes_equal_string(actor, copy->account->name)) {
         presence = UPLOAD_USED;
     } else if (copy->is_busy) {
+        copy->is_wanted = true;
         presence = UPLOAD_COPIED;
     } else {
         taken = copy;

@@ -13,8 +13,8 @@
 
 /* Call it when no member that answers has the upload. uuid may be any of its ids. Returns
  * UPLOAD_HERE if this node has the upload now, and UPLOAD_COPIED while the failed node's last
- * request still has the copy. Returns UPLOAD_USED if there is no large copy for this repository and
- * actor. */
+ * request still has the copy; that request then ends within a second. Returns UPLOAD_USED if there
+ * is no large copy for this repository and actor. */
 enum upload_presence upload_take_over(struct worker *worker, struct bytes uuid,
                                       struct bytes repository, struct bytes actor);
 

@@ -519,6 +519,7 @@ bool session_checkin(struct session *session, uv_loop_t *loop)
     }
     uv_mutex_lock(&uploads->lock);
     session->is_busy = false;
+    session->is_wanted = false;
     session->used_ms = session->asked_ms = clock_monotonic_ms();
     is_dropped = session->state == SESSION_SPENT || session->is_canceled || session->is_tentative;
     if (is_dropped) {

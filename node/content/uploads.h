@@ -122,9 +122,10 @@ struct session {
     /* The last request was interrupted. Only the request that has checked out the session uses
      * this field. */
     bool is_cut;
-    bool is_awaited;   /* A stop waits for it: node/content/uploads_left.h. */
-    bool is_tentative; /* See session_create_tentative(). */
-    bool is_filed;     /* In the list of finished sessions. */
+    _Atomic bool is_wanted; /* A takeover waits for the request that has checked it out. */
+    bool is_awaited;        /* A stop waits for it: node/content/uploads_left.h. */
+    bool is_tentative;      /* See session_create_tentative(). */
+    bool is_filed;          /* In the list of finished sessions. */
 };
 
 struct uploads *uploads_open(const struct uploads_options *options);

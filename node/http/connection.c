@@ -578,6 +578,14 @@ static bool is_taking(const struct connection *c, size_t queued)
            (c->state == CONNECTION_LINGER || (c->state == CONNECTION_HEAD && !c->has_begun));
 }
 
+static bool is_body_given_up(const struct connection *c)
+{
+    struct exchange *exchange = c->exchange;
+
+    return exchange != NULL && exchange->body_state == BODY_STREAM &&
+           exchange->sink.is_given_up != NULL && exchange->sink.is_given_up(exchange);
+}
+
 void connection_sweep(struct connection *connection, uint64_t now)
 {
     size_t queued = stream_queued(&connection->stream);
@@ -597,7 +605,8 @@ void connection_sweep(struct connection *connection, uint64_t now)
         return;
     }
     connection->flushed = flushed;
-    if (connection->deadline_ms != 0 && now >= connection->deadline_ms) {
+    if (connection->deadline_ms != 0 &&
+        (now >= connection->deadline_ms || is_body_given_up(connection))) {
         deadline_passed(connection);
     } else if (connection->listener->is_closing && connection->is_used) {
         connection_kick(connection); /* Its next request may no longer be awaited. */

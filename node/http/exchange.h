@@ -91,6 +91,9 @@ void exchange_read_body(struct exchange *exchange, size_t limit, exchange_body_c
 struct exchange_sink {
     void (*piece)(struct exchange *exchange, struct bytes piece);
     void (*end)(struct exchange *exchange, enum error error);
+    /* Asked about once a second while bytes are awaited. If it returns true, the body ends as if it
+     * had stalled. May be NULL. */
+    bool (*is_given_up)(struct exchange *exchange);
 };
 void exchange_stream_body(struct exchange *exchange, const struct exchange_sink *sink);
 void exchange_pause_body(struct exchange *exchange);

@@ -1,6 +1,5 @@
 """A large upload continues on another node when the node that receives it fails."""
-import hashlib
-import signal
+import contextlib
 import socket
 
 import pytest
@@ -32,12 +31,25 @@ def finish(cluster, node, location, layer):
     caisson.wait_until(lambda: cluster.call(node, f"{location}?digest={layer.digest}", "PUT", b"").status == 201, 20,
                        "the layer is stored")
     pulled = cluster.call(node, f"/v2/models/blobs/{layer.digest}")
-    assert "sha256:" + hashlib.sha256(pulled.body).hexdigest() == layer.digest
+    assert caisson.digest_of(pulled.body) == layer.digest
 
 
 def holder_of_copy(cluster, owner):
     holder, = [node for node in NODES if node != owner and any((cluster.data_dir(node) / "uploads").iterdir())]
     return holder
+
+
+@contextlib.contextmanager
+def half_a_request(cluster, location, heir):
+    """Sends node 1 a part of a request, and waits until the heir has some of it."""
+    login = caisson.base64.b64encode(":".join(cluster.admin).encode()).decode()
+    with socket.create_connection(("127.0.0.1", cluster.base_port + 1), 10) as cut:
+        cut.sendall(f"PATCH {location} HTTP/1.1\r\nHost: a\r\nAuthorization: Basic {login}\r\n"
+                    f"Content-Length: {4 * MIB}\r\n\r\n".encode() + bytes(3 * MIB))
+        caisson.wait_until(lambda: any(path.stat().st_size > LARGE * MIB
+                                       for path in (cluster.data_dir(heir) / "uploads").iterdir()), 10,
+                           "the copy has a part of the request")
+        yield
 
 
 def test_an_upload_outlasts_two_nodes_and_only_for_its_owner(fresh_cluster):
@@ -47,13 +59,7 @@ def test_an_upload_outlasts_two_nodes_and_only_for_its_owner(fresh_cluster):
     heir = holder_of_copy(cluster, 1)
     third = 5 - heir
     _, small = begin(cluster, 1, LARGE - 1, layer)
-    login = caisson.base64.b64encode(":".join(cluster.admin).encode()).decode()
-    with socket.create_connection(("127.0.0.1", cluster.base_port + 1), 10) as cut:
-        cut.sendall(f"PATCH {location} HTTP/1.1\r\nHost: a\r\nAuthorization: Basic {login}\r\n"
-                    f"Content-Length: {4 * MIB}\r\n\r\n".encode() + bytes(3 * MIB))
-        caisson.wait_until(lambda: any(path.stat().st_size > LARGE * MIB
-                                       for path in (cluster.data_dir(heir) / "uploads").iterdir()), 10,
-                           "the copy has a part of the request")
+    with half_a_request(cluster, location, heir):
         cluster.kill(1)
     for node in (heir, third):
         assert cluster.call(node, small).status == 404
@@ -93,9 +99,11 @@ def test_a_node_that_was_only_hanging_does_not_take_its_upload_back(fresh_cluste
     cluster, layer = fresh_cluster(), Layer(LARGE + 2)
     _, location = begin(cluster, 1, LARGE, layer)
     heir = holder_of_copy(cluster, 1)
-    cluster.signal(1, signal.SIGSTOP)
-    location = layer.send(cluster, heir, location, LARGE, LARGE + 1)
-    cluster.signal(1, signal.SIGCONT)
+    with half_a_request(cluster, location, heir):
+        cluster.pause(1)
+        assert received_mib(cluster, heir, location) == LARGE
+        location = layer.send(cluster, heir, location, LARGE, LARGE + 1)
+    cluster.resume(1)
     cluster.wait_ready()
     finish(cluster, 1, layer.send(cluster, 1, location, LARGE + 1, layer.mib), layer)
 
