@@ -6932,7 +6932,7 @@ components:
         retention: {type: string, description: 'The rule''s name, as in the address; a preview needs it'}
         repositories: {type: array, items: {type: string}, description: 'Patterns such as dev/**'}
         tags: {type: array, items: {type: string}, description: Patterns such as pr-*; by default all tags}
-        kinds: {type: array, items: {type: string}, description: "image, chart, or artifact types; by default all kinds"}
+        kinds: {type: array, items: {type: string}, description: "image, chart, model, or artifact types; by default all kinds"}
         stages: {type: array, items: {type: string}, description: "Apply only to promotion-only repositories of these stages. If omitted, apply only to repositories that are not promotion-only"}
         keep:
           type: object

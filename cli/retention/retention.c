@@ -454,7 +454,7 @@ static const char create_usage[] =
     "\n"
     "  --repositories PATTERN          where the rule applies, such as 'dev/**'\n"
     "  --tags PATTERN                  only these tags, such as 'pr-*'; default: all\n"
-    "  --kind KIND                     only image, chart, or this artifact type\n"
+    "  --kind KIND                     only image, chart, model, or this type\n"
     "  --stage STAGE                   only promotion-only repositories of this "
     "stage\n" OPTIONS_HELP "\n"
     "Specify at least one --keep option. --keep-newest defaults to 1, unless you use\n"

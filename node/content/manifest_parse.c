@@ -270,7 +270,7 @@ static bool has_weights(const json_t *descriptor)
 {
     const char *path = descriptor_file_path(descriptor);
 
-    return path != NULL && artifact_is_model_file(bytes_of_string(path));
+    return path != NULL && artifact_is_model_file(path);
 }
 
 static enum error read_list(struct manifest *out, const json_t *list, const char *key,

@@ -51,11 +51,12 @@ static enum error check_kind(struct bytes text, struct reason *why)
     for (size_t i = 0; i < text.size && is_type; i++) {
         is_type = text.data[i] > ' ' && text.data[i] <= '~' && text.data[i] != '*';
     }
-    if (is_type || bytes_equal_string(text, ARTIFACT_IMAGE) || bytes_equal_string(text, "chart")) {
+    if (is_type || bytes_equal_string(text, ARTIFACT_IMAGE) || bytes_equal_string(text, "chart") ||
+        bytes_equal_string(text, ARTIFACT_MODEL)) {
         return OK;
     }
     return fail(why, ERROR_INVALID,
-                "kinds must be image, chart, or whole types such as application/wasm");
+                "kinds must be image, chart, model, or whole types such as application/wasm");
 }
 
 /* Convert a list of texts to a packed array. fallback: the only text if the list is missing; NULL:

@@ -3,8 +3,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 
 #include <string.h>
+#include <strings.h>
 
 static bool is_index(const struct manifest_record *manifest)
 {
@@ -65,6 +67,9 @@ bool artifact_is_of_kind(struct catalog_txn *txn, struct bytes repository,
     if (bytes_equal_string(name, ARTIFACT_IMAGE)) {
         return bytes_equal(artifact_kind(txn, repository, digest), name);
     }
+    if (bytes_equal_string(name, ARTIFACT_MODEL) && catalog_level(txn) >= LEVEL_12) {
+        return bytes_equal_string(name, artifact_kind_name(txn, repository, digest));
+    }
     return catalog_manifest(txn, repository, digest, &manifest) == OK &&
            bytes_equal(manifest.artifact_type, type_of_name(name));
 }
@@ -102,17 +107,23 @@ bool artifact_is_deployable_part(struct bytes media_type)
            bytes_starts_with(media_type, BYTES_LITERAL("application/vnd.cncf.flux.content."));
 }
 
-bool artifact_is_model_file(struct bytes path)
+bool artifact_is_model_file(const char *path)
 {
-    static const char *const endings[] = {".safetensors", ".gguf", ".onnx",  ".pt",     ".pth",
-                                          ".ckpt",        ".h5",   ".keras", ".tflite", ".mlmodel"};
+    static const char *const endings[] = {
+        ".safetensors", ".gguf",   ".onnx",    ".pt",  ".pth",    ".ckpt",  ".h5",
+        ".keras",       ".tflite", ".mlmodel", ".pkl", ".pickle", ".joblib"};
+    const char *ending = strrchr(path, '.');
 
+    if (ending == NULL) {
+        return false;
+    }
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
-        if (bytes_ends_with(path, bytes_of_string(endings[i]))) {
+        if (strcasecmp(ending, endings[i]) == 0) {
             return true;
         }
     }
-    return false;
+    /* Firmware has this ending too, so it needs a name such as pytorch_model.bin. */
+    return strcasecmp(ending, ".bin") == 0 && strcasestr(path, "model") != NULL;
 }
 
 static bool has_type(const struct manifest_record *manifest, struct bytes type)

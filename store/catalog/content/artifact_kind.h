@@ -25,7 +25,7 @@ struct bytes artifact_kind(struct catalog_txn *txn, struct bytes repository,
 /* The same for people: "image", "chart", "model" or "artifact". */
 const char *artifact_kind_name(struct catalog_txn *txn, struct bytes repository,
                                const struct digest *digest);
-/* name: "image", "chart", or a type, which an image has too. */
+/* name: "image", "chart", "model", or a type, which an image has too. */
 bool artifact_is_of_kind(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest, struct bytes name);
 
@@ -47,7 +47,7 @@ bool artifact_is_deployable_part(struct bytes media_type);
 #define ARTIFACT_DEPLOYABLE "deployable part"
 /* True for the weights of a model in a plain artifact, by the name of their file. Such a layer has
  * the note of ARTIFACT_MODEL. */
-bool artifact_is_model_file(struct bytes path);
+bool artifact_is_model_file(const char *path);
 /* True if the manifest states this type, or has such a note. name: "chart", "model", or a type. */
 bool artifact_is_taken_as(const struct manifest_record *manifest, struct bytes name);
 /* True if an earlier version stored the manifest without the note of its config. */

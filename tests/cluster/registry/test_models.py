@@ -17,6 +17,7 @@ from accounts import ask_by_token, new_user, token_of
 from client_programs import Person, tool
 from client_programs import _short_place  # noqa: F401 (a fixture)
 from clients import host, tar_of
+from retention_rules import Retained
 
 EMPTY = "application/vnd.oci.empty.v1+json"
 PACK = "application/vnd.cncf.model."
@@ -68,6 +69,8 @@ CASES = {
     "modelpack": ("model", push_pack),
     "docker": ("model", lambda cluster, name: push_docker(cluster, name, PROGRAM, WEIGHTS)),
     "oras": ("model", push_plain),
+    **{file: (kind, lambda cluster, name, file=file: push_plain(cluster, name, file)) for file, kind in (
+        ("A.PKL", "model"), ("pytorch_model-00001-of-00002.bin", "model"), ("firmware.bin", "artifact"))},
     "other-file": ("artifact", lambda cluster, name: push_plain(cluster, name, "notes.txt")),
     "image-with-a-model's-type": ("image", lambda cluster, name: push(
         cluster, name, caisson.CONFIG, [(caisson.LAYER, gzip.compress(PROGRAM), "model.gguf")], {"os": "linux"},
@@ -90,6 +93,16 @@ def test_gates_and_lists_agree_on_what_a_model_is(cluster, case):
                         code=0 if expected == "artifact" else 2)
     assert ("for-image" in shown) == (expected == "image")
     assert "for-model" in shown or expected != "model"
+
+
+def test_a_retention_rule_can_select_models(cluster):
+    with Retained(cluster) as place:
+        for tag, file in (("old-notes", "notes.txt"), ("old-model", "a.gguf"), ("notes", "b.txt"), ("model", "b.gguf")):
+            push(cluster, place.web, EMPTY, [(PLAIN, WEIGHTS, file)], tag=tag, artifactType="application/x.any")
+        place.push("old-image", "image")
+        assert place.put({"newest": 1}, kinds=["model"]) == 1
+        place.sweep()
+        assert place.tags() == ["image", "model", "notes", "old-image", "old-notes"]
 
 
 def test_a_node_without_the_weights_reads_their_beginning_from_another(fresh_cluster):
