@@ -58,7 +58,7 @@ static const char *const usage =
     "\n"
     "Injects failures while test clients push and read, checks their results, and\n"
     "measures interruptions. A drill passes only if each failure took effect, and\n"
-    "images could be pushed, promoted and pulled.\n"
+    "images could be pushed and pulled. It also promotes them, if that is allowed.\n"
     "\n"
     "Kinds of failure, run in the order given (default: handover):\n"
     "\n"
@@ -465,7 +465,8 @@ static int run_faults(struct drill_command *drill, struct reason *why)
     random_hex(drill->setup.id, 16);
     drill->setup.start_wall_ms = clock_wall_ms();
     drill->setup.start_ns = clock_monotonic_ns();
-    fprintf(stderr, "Drilling %zu nodes\n", drill_count_nodes(&drill->setup));
+    fprintf(stderr, "Drilling %zu node%s\n", drill_count_nodes(&drill->setup),
+            cli_plural((int64_t)drill_count_nodes(&drill->setup)));
     error = drill_run(&drill->setup, &drill->injector, drill->faults, drill->n_faults, tell, result,
                       why);
     if (error != OK) {

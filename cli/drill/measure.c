@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "cli/drill/drill.h"
 #include "cli/drill/history.h"
 
 #include <stdlib.h>
@@ -124,6 +125,10 @@ void drill_count(const struct drill_history *history, struct drill_counts *out)
         out->expected_errors += operation->is_expected;
         out->refused += operation->outcome == DRILL_REFUSED;
         out->errors += operation->outcome == DRILL_FAILED;
+        if (operation->node == DRILL_BALANCER &&
+            operation->to_us - operation->from_us > out->balancer_slowest_us) {
+            out->balancer_slowest_us = operation->to_us - operation->from_us;
+        }
     }
     percentiles(history, is_write, &out->write_p50_us, &out->write_p99_us);
     percentiles(history, is_read, &out->read_p50_us, &out->read_p99_us);

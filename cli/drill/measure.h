@@ -30,6 +30,7 @@ struct drill_counts {
     uint64_t layers_pushed, layers_pulled;
     uint64_t errors, expected_errors; /* The first includes the second. */
     uint64_t write_p50_us, write_p99_us, read_p50_us, read_p99_us;
+    uint64_t balancer_slowest_us; /* The longest request through a load balancer, or 0. */
 };
 
 void drill_count(const struct drill_history *history, struct drill_counts *out);

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/json.h"
 #include "cli/drill/canary.h"
 #include "cli/drill/http.h"
 #include "cli/drill/layers.h"
@@ -104,14 +105,28 @@ static enum error read_tags(struct drill_promotions *promotions, struct drill_ht
     return OK;
 }
 
-enum error drill_promotions_start(struct drill_promotions *promotions, struct drill_http *http,
-                                  struct drill_layers *layers, struct reason *why)
+/* A drill that was killed has left its pipeline, which may be replaced. A user's must stay. */
+static bool is_own_pipeline(const struct drill_http *http)
+{
+    json_t *pipeline = NULL;
+    const json_t *stages;
+    bool is_own;
+
+    (void)json_parse(buffer_view(&http->body), MANIFEST_MAX, &pipeline, NULL);
+    stages = json_object_get(pipeline, "stages");
+    is_own = json_array_size(stages) == 2 &&
+             bytes_equal_string(json_member_bytes(json_array_get(stages, 1), "name"), "promoted") &&
+             bytes_equal_string(json_member_bytes(json_array_get(stages, 1), "write"), "open");
+    json_decref(pipeline);
+    return is_own;
+}
+
+static enum error put_pipeline(struct drill_promotions *promotions, struct drill_http *http,
+                               long *status, struct reason *why)
 {
     const char *repository = http->setup->repository;
     char body[BODY_SIZE];
-    struct reason said;
     enum error error;
-    long status = 0;
 
     snprintf(body, sizeof body,
              "{\"forwardOnly\":false,\"stages\":[{\"name\":\"pushed\",\"repos\":\"%s\"},"
@@ -121,8 +136,27 @@ enum error drill_promotions_start(struct drill_promotions *promotions, struct dr
     error = insist(
         http,
         (struct drill_call){.method = "PUT", .path = PIPELINE_PATH, .body = bytes_of_string(body)},
-        &status, why);
-    promotions->has_pipeline = status < 400 || status >= 500;
+        status, why);
+    promotions->has_pipeline = *status < 400 || *status >= 500;
+    return error;
+}
+
+enum error drill_promotions_start(struct drill_promotions *promotions, struct drill_http *http,
+                                  struct drill_layers *layers, struct reason *why)
+{
+    struct reason said;
+    long status = 0;
+    enum error error =
+        insist(http, (struct drill_call){.method = "GET", .path = PIPELINE_PATH}, &status, why);
+
+    if (error == OK && status == 200 && !is_own_pipeline(http)) {
+        reason_set(&promotions->refusal,
+                   "you have a pipeline named " DRILL_PIPELINE ", and the drill needs that name");
+        return OK;
+    }
+    if (error == OK && (status == 200 || status == 404)) {
+        error = put_pipeline(promotions, http, &status, why);
+    }
     if (error == OK && status == 200) {
         error = promote(promotions, http, layers, 0, &status, why);
     }
@@ -141,6 +175,7 @@ enum error drill_promotions_prove(struct drill_promotions *promotions, struct dr
 {
     uint32_t nodes = drill_active_nodes(http->setup) & ~except;
     unsigned first = (unsigned)__builtin_ctz(nodes);
+    struct reason said;
     enum error error;
     long status = 0;
 
@@ -149,6 +184,10 @@ enum error drill_promotions_prove(struct drill_promotions *promotions, struct dr
     }
     PRE(nodes != DRILL_NO_NODES);
     error = promote(promotions, http, layers, first, &status, why);
+    if (error == OK && status == 423) { /* A freeze has begun. */
+        reason_set(&promotions->refusal, "%s", drill_http_reason(http, &said));
+        return OK;
+    }
     if (error == OK && status != 200) {
         return fail_to_promote(http, first, status, why);
     }

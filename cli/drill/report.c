@@ -292,6 +292,9 @@ static void add_counts(json_t *report, const struct drill_history *history)
                           "unexpected_error_classes", errors_json(history, false), "layers",
                           "pushed", (json_int_t)counts.layers_pushed, "pulled",
                           (json_int_t)counts.layers_pulled, "size", (json_int_t)DRILL_LAYER_SIZE));
+    if (counts.balancer_slowest_us > 0) {
+        json_object_set_new(report, "balancer_slowest_ms", ms_of(counts.balancer_slowest_us));
+    }
 }
 
 static json_t *promotions_json(const struct drill_promotions *promotions)

@@ -253,7 +253,9 @@ static void write_figures(const json_t *report, struct buffer *out)
 
     buffer_append_byte(out, '\n');
     if (json_member_string(report, "balancer") != NULL) {
-        buffer_print(out, "Measured through          %.280s\n", cli_text(report, "balancer"));
+        buffer_print(
+            out, "Measured through          %.280s\nSlowest request there     %" PRId64 " ms\n",
+            cli_text(report, "balancer"), json_member_int(report, "balancer_slowest_ms", 0));
     }
     write_recovery(report, "recovery_point_ms", "Recovery point", out);
     write_recovery(report, "rehearsed_recovery_ms", "Recovery time, rehearsed", out);

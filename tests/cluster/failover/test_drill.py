@@ -125,6 +125,8 @@ def test_a_drill_measures_through_a_load_balancer(run, login, cluster, fresh_clu
     operations = [json.loads(line) for line in (out / "operations.jsonl").read_text().splitlines()]
     assert {one["node"] for one in operations if one["kind"] in ("push", "swap", "read", "list")
             and not one.get("final")} == {"(balancer)"}
+    slowest = max(one["to_us"] - one["from_us"] for one in operations if one["node"] == "(balancer)")
+    assert f"Slowest request there     {(slowest + 500) // 1000} ms\n" in done.stdout
 
     for wrong in url, fresh_cluster(nodes=1, is_open=True).url(1):
         done = run("drill", "run", *QUICK, "--balancer", wrong, *login)
@@ -451,6 +453,32 @@ def test_a_drill_that_may_not_promote_says_so(run, login, cluster):
     done = run("drill", "run", *QUICK, "--repository", "taken-dev/web", "--no-record", *login)
     assert done.returncode == 0 and re.search("Promotions +NOT TESTED: .*taken", done.stdout), done.stdout + done.stderr
     assert cluster.call(1, "/api/v1/pipelines/taken", "DELETE").status == 204
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("target, is_replaced", [
+    ({"name": "promoted"}, False), ({"name": "prod", "write": "open"}, False),
+    ({"name": "promoted", "write": "open"}, True)])
+def test_a_drill_replaces_only_the_pipeline_of_an_earlier_drill(run, login, cluster, target, is_replaced):
+    path = "/api/v1/pipelines/caisson-drill"
+    stages = [{"name": "pushed", "repos": "left"}, {"repos": "left/promoted", "from": "pushed", **target}]
+    assert cluster.call(1, path, "PUT", {"stages": stages}).status == 200
+    done = run("drill", "run", *QUICK, "--no-record", *login)
+    assert done.returncode == 0 and ("NOT TESTED" in done.stdout) != is_replaced, done.stdout + done.stderr
+    assert cluster.call(1, path).json().get("stages") == (None if is_replaced else stages)
+    cluster.call(1, path, "DELETE")
+
+
+@pytest.mark.slow
+def test_a_freeze_that_begins_during_a_drill_does_not_fail_it(run, binary, fresh_cluster, tmp_path):
+    cluster, hook = fresh_cluster(), tmp_path / "hook"
+    hook.write_text(f'#!/bin/sh\n[ "$1" != pause ] || {binary} hold create --all --reason now --yes\n'
+                    f'exec {caisson.ROOT}/scripts/cluster "$1" "${{2#node-}}" --dir {cluster.dir}\n')
+    hook.chmod(0o700)
+    done = run("drill", "run", "pause", *QUICK, "--hook", hook, "--yes", "--report", tmp_path,
+               env=command.environment(cluster), timeout=300)
+    promotions = verdict(done, tmp_path)["promotions"]
+    assert promotions["committed"] == 1 and promotions["refusal"], promotions
 
 
 @pytest.mark.long
