@@ -2,5 +2,6 @@
 - name: Caisson cluster
   hosts: caisson
   become: true
+  gather_subset: [network] # The facts about hardware take long, and hang with the storage of the backups.
   any_errors_fatal: true
   roles: [caisson]

@@ -1,47 +1,19 @@
-- name: Prepare the directory for backups
+# With --check, the user may not exist yet.
+- name: Create the directory for backups
+  ansible.builtin.file:
+    path: "{{ caisson_backup_place }}"
+    state: directory
+    owner: "{{ 'caisson' if caisson_machine.has_program else omit }}"
+    mode: "0700"
   when: caisson_backup_place is abs
-  block:
-    - name: Look for the directory
-      ansible.builtin.stat:
-        path: "{{ caisson_backup_place }}"
-      register: caisson_place
 
-    - name: Look for earlier backups
-      ansible.builtin.stat:
-        path: "{{ caisson_backup_place }}/partial"
-      register: caisson_earlier
+# On a rebuilt machine, the user may have another number.
+- name: Give earlier backups to the service
+  caisson_change:
+    commands: ["chown -R caisson {{ caisson_backup_place | quote }}/"]
+  when: caisson_machine.backup.has_other_owner
 
-    - name: List the directory
-      ansible.builtin.find:
-        paths: "{{ caisson_backup_place }}"
-        file_type: any
-        hidden: true
-        excludes: [lost+found]
-      register: caisson_present
-      when: caisson_place.stat.exists and not caisson_earlier.stat.exists
-
-    - name: Check that the directory is for backups alone
-      ansible.builtin.assert:
-        that: caisson_present.matched | default(0) == 0
-        fail_msg: "{{ caisson_backup_place }} has other files. Set caisson_backup_place to a directory of its own."
-        quiet: true
-
-    - name: Create the directory
-      ansible.builtin.file:
-        path: "{{ caisson_backup_place }}"
-        state: directory
-        owner: caisson
-        mode: "0700"
-
-    # On a rebuilt machine, the user may have another number.
-    - name: Give earlier backups to the service
-      ansible.builtin.file:
-        path: "{{ caisson_backup_place }}"
-        owner: caisson
-        recurse: true
-        follow: false
-      when: caisson_earlier.stat.exists and caisson_earlier.stat.pw_name | default('') != 'caisson'
-
+# The other lines of the file may have secrets, which a diff would show.
 - name: Configure the backup
   ansible.builtin.lineinfile:
     path: /etc/caisson/backup.env
@@ -49,6 +21,7 @@
     line: "{{ item.key }}={{ item.value | quote }}"
     create: true
     mode: "0600"
+  diff: false
   loop: "{{ {'PLACE': caisson_backup_place, 'KEEP': caisson_backup_keep} | dict2items }}"
   register: caisson_backup_settings
 
@@ -57,25 +30,20 @@
   environment:
     RCLONE_CONFIG: /etc/caisson/rclone.conf
   register: caisson_backups
+  check_mode: false
   changed_when: false
   failed_when: false
-
-- name: Look at the last run of the backup
-  ansible.builtin.command: systemctl status caisson-backup.service
-  register: caisson_last_backup
-  changed_when: false
-  failed_when: false
+  when: caisson_backup_settings is not changed # noqa: no-handler
 
 # Only a backup shows that the settings work.
 - name: Create a backup, unless one has succeeded with these settings # noqa: no-handler
   when: >-
-    caisson_backup_settings is changed or 'Active: failed' in caisson_last_backup.stdout
-    or (caisson_versions.results[1].stdout | from_json).cluster not in caisson_backups.stdout
+    caisson_backup_settings is changed or caisson_machine.backup.has_failed
+    or caisson_first.cluster not in caisson_backups.stdout
   block:
     - name: Run the backup
-      ansible.builtin.systemd:
-        name: caisson-backup.service
-        state: started
+      caisson_change:
+        commands: [systemctl start caisson-backup.service]
   rescue:
     - name: Read the log of the backup
       ansible.builtin.command: journalctl --unit caisson-backup.service --lines 10 --output cat
@@ -86,14 +54,12 @@
       ansible.builtin.fail:
         msg: "{{ caisson_backup_log.stdout_lines }}"
 
-- name: Note that the playbook has enabled the timer here
-  ansible.builtin.copy:
-    content: ""
-    dest: "{{ caisson_cache }}/backup-timer"
-    mode: "0600"
-
+# The mark tells later runs that the playbook has enabled this timer.
 - name: Enable the timer
-  ansible.builtin.systemd:
-    name: caisson-backup.timer
-    enabled: true
-    state: started
+  caisson_change:
+    commands:
+      - mkdir -p -m 0700 {{ caisson_cache }}
+      - touch {{ caisson_timer_mark }}
+      - systemctl enable --now caisson-backup.timer
+    changes: [systemctl enable --now caisson-backup.timer]
+  when: not (caisson_machine.backup.has_timer and caisson_machine.backup.has_mark)

@@ -1,9 +1,11 @@
 # Only a node that had no TLS restarts. A certificate that expires must not wait for a healthy cluster.
 - name: Wait before a restart
   ansible.builtin.import_tasks: healthy.yml
-  when: "'configuration' in (caisson_certificate_trial.stdout | from_json).changes[0].after"
+  when: "'configuration' in caisson_machine.tls_changes"
 
-# With -q, it prints no join token.
+# On a node of a cluster, `cluster init` only checks and installs the certificate.
 - name: Install the certificate
-  ansible.builtin.command: caisson cluster init {{ caisson_tls_options }} -q
-  changed_when: true
+  caisson_change:
+    commands: ["caisson cluster init {{ caisson_name_option }}"]
+    changes: ["serve the certificate {{ caisson_certificate or 'of the cluster for ' ~ caisson_name }}"]
+    tls: "{{ caisson_tls }}"

@@ -7,8 +7,16 @@
   until: caisson_reach.stdout != '' and (caisson_reach.stdout | from_json).members | rejectattr('reachable') | list == []
   retries: "{{ caisson_wait_seconds | int // 3 }}"
   delay: 3
+  when: not ansible_check_mode
 
-# On a node of a cluster, `cluster init` only corrects the configuration. With -q, it prints no join token.
+- name: Prepare the node for ACME
+  ansible.builtin.import_tasks: acme_node.yml
+  when: caisson_acme | length > 0 and caisson_cluster.has_acme
+  vars:
+    caisson_restart: false
+
+# On a node of a cluster, `cluster init` only corrects the configuration.
 - name: Open the node to clients
-  ansible.builtin.command: caisson cluster init {{ caisson_tls_options }} -q
-  changed_when: true
+  caisson_change:
+    commands: ["caisson cluster init {{ caisson_name_option }}"]
+    tls: "{{ caisson_tls }}"

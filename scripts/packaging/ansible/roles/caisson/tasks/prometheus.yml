@@ -8,7 +8,9 @@
 
 - name: Find or create a key that is valid for 60 more days
   run_once: true # noqa: run-once[task]
+  delegate_to: "{{ caisson_first.name }}"
   vars:
+    caisson_has_robot: "{{ caisson_robot_run.rc | default(1) == 0 }}"
     caisson_kept_keys: >-
       {{ caisson_hosts | map('extract', hostvars, 'caisson_kept_key') | selectattr('content', 'defined')
          | map(attribute='content') | map('b64decode') | map('trim') | list }}
@@ -16,40 +18,44 @@
     caisson_good_names: >-
       {{ (caisson_robot_run.stdout | from_json)['keys'] | selectattr('valid')
          | selectattr('expires', 'gt', '%Y-%m-%d' | strftime(now().timestamp() + 60 * 86400))
-         | map(attribute='name') | list if caisson_robot_run.rc == 0 else [] }}
+         | map(attribute='name') | list if caisson_has_robot else [] }}
     caisson_good_keys: >-
       {{ caisson_kept_keys | select('match', caisson_good_names | join('|')) | list if caisson_good_names else [] }}
   block:
     - name: Look for the robot
       ansible.builtin.command: caisson robot show {{ caisson_robot }} -o json
       register: caisson_robot_run
+      check_mode: false
       changed_when: false
       failed_when: false
+      when: not caisson_first.is_empty
 
     - name: Create a key
-      ansible.builtin.command: >-
-        caisson robot {{ 'rotate --overlap 60d' if caisson_robot_run.rc == 0 else 'create --person admin --grant audit:**' }}
-        {{ caisson_robot }} --for 365d
+      caisson_change:
+        commands:
+          - >-
+            caisson robot {{ 'rotate --overlap 60d' if caisson_has_robot else 'create --person admin --grant audit:**' }}
+            {{ caisson_robot }} --for 365d
+        returns_output: true
       when: caisson_good_keys == []
       register: caisson_new_key
-      changed_when: true
       failed_when: false
       no_log: true
 
     - name: Report why there is no key
       ansible.builtin.fail:
-        msg: "{{ caisson_new_key.stderr }}"
+        msg: "{{ caisson_new_key.msg }}"
       when: caisson_new_key.rc | default(0) != 0
 
     # A robot that exists already may lack the grant.
     - name: Let the robot read all metrics
-      ansible.builtin.command: caisson robot update {{ caisson_robot }} --add-grant audit:**
-      when: caisson_robot_run.rc == 0 and 'audit' not in (caisson_robot_run.stdout | from_json).bindings | string
-      changed_when: true
+      caisson_change:
+        commands: ["caisson robot update {{ caisson_robot }} --add-grant audit:**"]
+      when: caisson_has_robot and 'audit' not in (caisson_robot_run.stdout | from_json).bindings | string
 
     - name: Remember the key
       ansible.builtin.set_fact:
-        caisson_robot_key: "{{ caisson_good_keys[0] if caisson_good_keys else caisson_new_key.stdout }}"
+        caisson_robot_key: "{{ caisson_good_keys[0] if caisson_good_keys else caisson_new_key.output or '(new)' }}"
       no_log: true
 
 - name: Keep the key on the node
@@ -57,26 +63,9 @@
     content: "{{ caisson_robot_key }}\n"
     dest: "{{ caisson_robot_key_file }}"
     mode: "0600"
+  when: caisson_kept_key.content | default('') | b64decode | trim != caisson_robot_key
+  diff: false
   no_log: true
-
-# Minimal installations of Debian leave out /usr/share/doc, so the files come from the package itself.
-- name: Read the alert rules and the dashboard
-  ansible.builtin.shell:
-    cmd: >-
-      set -o pipefail; dpkg-deb --fsys-tarfile {{ caisson_cache }}/caisson.deb
-      | tar -xO ./usr/share/doc/caisson/examples/monitoring/{{ item }}
-    executable: /bin/bash
-  loop: [caisson.rules.yml, dashboard.json]
-  register: caisson_monitoring
-  run_once: true # noqa: run-once[task]
-  changed_when: false
-
-- name: Read the cluster's CA
-  ansible.builtin.slurp:
-    path: /var/lib/caisson/tls/ca.crt
-  register: caisson_own_ca
-  run_once: true # noqa: run-once[task]
-  when: caisson_certificate == ''
 
 - name: Write the files on this workstation
   delegate_to: localhost
@@ -103,28 +92,31 @@
         content: "{{ caisson_robot_key }}\n"
         dest: "{{ caisson_output }}/prometheus.key"
         mode: "0600"
+      diff: false
       no_log: true
 
-    # The rules have braces, which must not be taken for Ansible's. Results of tasks are never expanded.
+    # The rules have braces, which Ansible would take for its own if they were in a variable.
     - name: Write the alert rules and the dashboard
       ansible.builtin.copy:
-        content: "{{ item.stdout | string }}\n"
-        dest: "{{ caisson_output }}/{{ item.item }}"
+        content: >-
+          {{ caisson_server_packages[0]
+             | caisson_package_file('data', './usr/share/doc/caisson/examples/monitoring/' ~ item) | string }}
+        dest: "{{ caisson_output }}/{{ item }}"
         mode: "0644"
-      loop: "{{ caisson_monitoring.results }}"
-      loop_control:
-        label: "{{ item.item }}"
+      loop: [caisson.rules.yml, dashboard.json]
 
+    # The file may also have a private key, which a diff would show.
     - name: Copy the CA
       ansible.builtin.copy:
-        src: "{{ [caisson_folder, caisson_ca | expanduser] | path_join }}"
+        src: "{{ caisson_paths.ca }}"
         dest: "{{ caisson_output }}/ca.crt"
         mode: "0644"
-      when: caisson_certificate != '' and caisson_ca != ''
+      diff: false
+      when: caisson_ca != '' and not caisson_uses_own_ca
 
     - name: Write the cluster's CA
       ansible.builtin.copy:
-        content: "{{ caisson_own_ca.content | b64decode }}"
+        content: "{{ '(the CA of the new cluster)' if caisson_first.is_empty else caisson_first.ca }}"
         dest: "{{ caisson_output }}/ca.crt"
         mode: "0644"
-      when: caisson_certificate == ''
+      when: caisson_uses_own_ca
