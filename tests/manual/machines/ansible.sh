@@ -35,8 +35,8 @@ boot_with_ssh() { # NUMBER...: without sources of packages, which they could not
     local number
     boot "$@"
     for number; do
-        on "$number" "rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /etc/ssh/ssh_host_* /etc/ssh/sshd_config.d/*
-            rm -rf /etc/sudoers.d/* /root/.ansible
+        on "$number" "rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*
+            rm -rf /etc/ssh/ssh_host_* /etc/ssh/sshd_config.d/* /etc/sudoers.d/* /root/.ansible
             useradd --create-home --groups sudo deploy
             echo deploy:$sudo_password | chpasswd
             install -d -o deploy -m 700 /home/deploy/.ssh
@@ -69,7 +69,7 @@ change_address() { # NUMBER OLD NEW: the last bytes of the addresses
     cp $given/hosts /etc/hosts
 }
 
-repack() { # PACKAGE VERSION FOLDER [COMMANDS]: builds it with another version, after the commands have changed its files
+repack() { # PACKAGE VERSION FOLDER [COMMANDS]: builds it with another version. The commands change its files.
     local files
     files=$(mktemp -d)/files
     dpkg-deb --raw-extract "$1" "$files"
@@ -110,7 +110,8 @@ has_no_secret() { # FILE
 import base64, re, sys
 text = open(sys.argv[1], "rb").read()
 text += b"\n".join(base64.b64decode(run + b"A" * (-len(run) % 4)) for run in re.findall(rb"[A-Za-z0-9+/]{24,}", text))
-for pattern in (rb"caisson-join-1|PRIVATE KEY|cai_[0-9a-f]{20}", *map(re.escape, set(open(sys.argv[2], "rb").read().split()))):
+known = set(open(sys.argv[2], "rb").read().split())
+for pattern in (rb"caisson-join-1|PRIVATE KEY|cai_[0-9a-f]{20}", *map(re.escape, known)):
     if found := re.search(pattern, text):
         sys.exit(f"{sys.argv[1]} has a secret: {text[max(found.start() - 300, 0):found.end()]}")
 END
@@ -123,8 +124,8 @@ machines_keep_no_secret() { # Ansible has left nothing in their journals and tem
     done >/tmp/journals
     has_no_secret /tmp/journals || return
     for number in $(running); do
-        on "$number" '! find /home/deploy/.ansible /root/.ansible /run/caisson-ansible.* /tmp/ansible* -type f 2>/dev/null |
-            grep .' || return
+        on "$number" '! find /home/deploy/.ansible /root/.ansible /run/caisson-ansible.* /tmp/ansible* -type f \
+            2>/dev/null | grep .' || return
     done
 }
 
@@ -141,13 +142,15 @@ playbook() { # [OPTIONS]: keeps its output in /tmp/playbook. Pipelining is on, u
 }
 
 changes() { # Prints each task of the last run that has reported a change, with the machine.
-    awk '/^TASK \[/ { sub(/ \*+$/, ""); task = $0 } /^changed: \[/ { sub(/\]$/, "", $2); print task, $2 "]" }' /tmp/playbook |
-        sort -u
+    awk '/^TASK \[/ { sub(/ \*+$/, ""); task = $0 }
+        /^changed: \[/ { sub(/\]$/, "", $2); print task, $2 "]" }' /tmp/playbook | sort -u
 }
 
 processes() { # Prints the process of each node, and when it started.
     local number
-    for number in $(running); do on "$number" 'systemctl show -p MainPID -p ExecMainStartTimestampMonotonic caisson'; done
+    for number in $(running); do
+        on "$number" 'systemctl show -p MainPID -p ExecMainStartTimestampMonotonic caisson'
+    done
 }
 
 everything() { # Prints the state of all that the playbook could change.
@@ -200,8 +203,9 @@ check_and_run() { # [OPTIONS]
 }
 
 follow_advice() { # NUMBER: runs the commands that the last run has printed for that machine
-    on "$1" "$(sed -n "/^fatal: \[node-$1\]/,/^}/"'s/^ *"  \(systemctl .*\|caisson .*\)",\?$/\1/p' /tmp/playbook | grep . ||
-        echo false)"
+    sed -n "/^fatal: \[node-$1\]/,/^}/"'s/^ *"  \(systemctl .*\|caisson .*\)",\?$/\1/p' /tmp/playbook >/tmp/advice
+    grep . /tmp/advice
+    on "$1" "$(</tmp/advice)"
 }
 
 # --- clients ----------------------------------------------------------------------------------------------------------
@@ -249,7 +253,7 @@ has_all_images() {
 
 # --- ACME -------------------------------------------------------------------------------------------------------------
 
-start_pebble() { # It requires the key in eab.key. Its own certificate is acme.crt, and the root of its CA acme-root.crt.
+start_pebble() { # It requires eab.key. Its own certificate is acme.crt, and the root of its CA is acme-root.crt.
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble \
         -addext subjectAltName=IP:10.0.0.9 -keyout /tmp/pebble.key -out acme.crt 2>/dev/null
     openssl rand -hex 22 | tee -a $secrets >eab.key
