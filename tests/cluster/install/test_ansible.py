@@ -258,8 +258,8 @@ def test_the_last_playbook_installs_a_cluster_and_this_one_upgrades_it_under_loa
         boot_with_ssh 4
         copy_to 4 registry.crt registry.key released/packages/caisson_*.deb
         on 4 'apt-get install ./caisson_0.11.0_*.deb' >/dev/null
-        on 1 'caisson join-token create' | on 4 \\
-            'caisson cluster join --peer 10.0.0.1:5200 --tls-certificate registry.crt --tls-key registry.key'
+        on 1 'caisson join-token create' | on 4 'caisson cluster join --peer 10.0.0.1:5200 --token-file - \\
+            --tls-certificate registry.crt --tls-key registry.key'
         within 60 is_healthy 4
         on 4 'systemctl stop caisson'
         without_a_change fails 2 playbook -e caisson_wait_seconds=3

@@ -226,8 +226,17 @@ release_image() { # TAG PROGRAM: pushes it to dev, promotes it to prod, and pull
 }
 
 start_clients() { # [PROGRAM]: the command line with which they promote
-    caisson pipeline create shop
     mkdir $clients
+    # Release 0.11 has no defaults for `write` and `from`.
+    cat >$clients/shop.yaml <<END
+kind: pipeline
+name: shop
+stages:
+- {name: dev, repositories: "dev/shop/*", write: open}
+- {name: test, repositories: "test/shop/*", write: promotion-only, from: dev}
+- {name: prod, repositories: "prod/shop/*", write: promotion-only, from: test}
+END
+    "${1:-caisson}" apply -f $clients/shop.yaml
     (
         cd $clients || exit
         until [[ -e stop ]]; do
