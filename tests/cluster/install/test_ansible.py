@@ -165,7 +165,8 @@ def test_with_two_machines_rebuilt_it_stops_and_its_advice_recovers_every_image(
         within 60 is_healthy
         rebuild 1 2
         on 3 'systemctl stop ssh'
-        fails 4 playbook
+        fails 2 playbook
+        grep -F 'fatal: [node-3]: UNREACHABLE' /tmp/playbook
         fails 1 on 1 'test -e /usr/bin/caisson'
         on 3 'systemctl start ssh'
         fails 2 playbook

@@ -70,17 +70,19 @@ def choose_host(params: Facts, identity: str) -> Facts:
     works = is_name or listener == "[::]" or is_own_address(listener or stored)
     can_stay = stored and not is_loopback(stored) and works
     host = params["address"] or (stored if can_stay else params["main_address"])
-    return {"host": f"[{host.strip('[]')}]" if ":" in host else host, "stored_host": stored}
+    return {"host": f"[{host.strip('[]')}]" if ":" in host else host, "stored_host": stored, "can_listen": works}
 
 
-def judge(host: str, stored_host: str) -> Facts:
+def judge(host: str, stored_host: str, can_listen: bool) -> Facts:
     """A machine counts as empty only if `cluster init` would create a new registry there. Any doubt counts as data."""
     trial = run("caisson", "cluster", "init", "--dry-run", "--address", host, "-o", "json")
     changes = answer_of(trial).get("changes", []) if trial.returncode == 0 else []
     is_empty = [change["action"] for change in changes] == ["add"]
-    # A copy of a disk, or a node that has never reached its cluster, cannot move. It must join instead.
+    # A copy of a disk, or a node that has never reached its cluster, cannot move. It must join instead. `cluster init`
+    # takes a node that keeps failing to start for the latter, so it is not asked about one that cannot listen.
     has_moved = (not is_empty and stored_host not in ("", host) and not is_loopback(stored_host)
-                 and (trial.returncode == 0 or "caisson node move" in trial.stderr))
+                 and (not can_listen or trial.returncode == 0 or "caisson node move" in trial.stderr)
+                 and run("caisson", "node", "move", "--dry-run", "--address", host).returncode == 0)
     return {"is_empty": is_empty, "is_refused": trial.returncode != 0, "has_moved": has_moved,
             "lacks_configuration": any("configuration" in change["after"] for change in changes)}
 
@@ -161,7 +163,8 @@ def main() -> None:
         "backup": look_at_backups(params["backup_place"], params["timer_mark"]),
         **packages(params["versions"]), **choose_host(params, identity), **ask_node(status),
     }
-    machine |= judge(machine["host"], machine["stored_host"]) if has_program else judge_without_program(data)
+    machine |= (judge(machine["host"], machine["stored_host"], machine["can_listen"]) if has_program
+                else judge_without_program(data))
     machine["node"] = (names[0] or names[2]) if machine["is_empty"] else machine["nodes"][0]
     # `cluster init` refuses names for the cluster's CA if the node has another certificate. The role explains that.
     is_comparable = params["tls"] or (params["tls_name"] and not machine["has_certificate"])
