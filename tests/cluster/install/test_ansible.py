@@ -181,6 +181,7 @@ def test_its_advice_repairs_one_changed_address_and_then_all_of_them(shell):
     shell("""
         change_address 3 3 13
         on 3 'systemctl restart --no-block caisson'
+        within 60 on 3 '(($(systemctl show --property NRestarts --value caisson) >= 3))'
         fails 2 playbook
         grep -F '"  caisson node move --address 10.0.0.13"' /tmp/playbook
         follow_advice 3
