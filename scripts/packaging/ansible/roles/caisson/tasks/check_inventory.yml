@@ -3,7 +3,7 @@
   ansible.builtin.fail:
     msg: >-
       {{ 'Run the playbook without --limit, which leaves out' if ansible_limit is defined
-         else 'Repair or rebuild the machines that cannot be reached:' }}
+      else 'Repair or rebuild the machines that cannot be reached:' }}
       {{ caisson_hosts | difference(ansible_play_batch) | sort | join(', ') }}.
       They may have data, so nothing was changed. The playbook restarts only nodes that need it, and one at a time.
   when: caisson_hosts | difference(ansible_play_batch) | length > 0
