@@ -43,8 +43,8 @@ OF_THE_MOMENT = {
     "how the sites are doing": (r"/api/v1/sites$", r"/(nodes_up|lag_\w+|is_behind)$"),
     "whether the key of the scanner's robot is valid: it expires after 90 days": (
         r"/api/v1/robots$", r"^/json/robots/1/keys/0/valid$"),
-    "when accounts and keys were last used: the questions use one": (
-        r"/api/v1/(users|robots|access/)", r"/(last_used|unused_since)$"),
+    "when the first user was last used: it is admin, who asks the questions": (
+        r"/api/v1/users$", r"^/json/users/0/last_used$"),
     "how a mirror gets on": (r"/api/v1/mirrors", r"/state/"),
     "which request was refused": (r"", r"/detail/request$"),
     "what was found about signatures, kept for 30 days": (

@@ -27,6 +27,7 @@ CHANGED_BY_A_RESTORE = {
         r"/api/v1/(cluster /json/members|settings /json/members:|sites /json/sites(:|/1|/0/nodes:))",
     "the new members hold the content": r"/api/v1/blobs/\S+ /json/holders",
     "they have not proven their copies yet": r"/api/v1/proofs/\w+ /json/(copies|waiting):",
+    "a new join token replaces those of the old cluster": r"/api/v1/join-tokens /json/tokens",
     "retention pauses for seven days": r"/api/v1/retention-why\S* /json/waits_until:",
 }
 
