@@ -33,6 +33,9 @@
 #include <string.h>
 
 constexpr int TICK_MS = 2000;
+/* After a join or a rebuild of the catalog, the node finds its ACME certificate only while it
+ * catches up. Clients reject the node until then, so it looks this often. */
+constexpr int LACKING_TICK_MS = 20;
 constexpr int AGAIN_MS = 60000; /* After a failure, for example with a full disk. */
 /* How long one attempt waits for a leader, and the pause before the next. */
 constexpr int PROPOSE_MS = 5000;
@@ -408,15 +411,12 @@ static void tell(struct renewal *renewal, const struct consensus_status *log)
 
 /* --- the timer -------------------------------------------------------------------------------- */
 
-static void timer_cb(uv_timer_t *timer)
+static void tick(struct renewal *renewal, uint64_t now_ms)
 {
-    struct renewal *renewal = container_of(timer, struct renewal, timer);
     struct node *node = renewal->node;
-    uint64_t now_ms = clock_monotonic_ms();
     struct consensus_status log;
     struct reason why;
 
-    ordered_take(node);
     consensus_status(node->consensus, &log);
     if (log.has_quorum) {
         tls_clock_set((uint64_t)((int64_t)now_ms + log.clock_offset_ms));
@@ -437,6 +437,20 @@ static void timer_cb(uv_timer_t *timer)
     }
 }
 
+static void timer_cb(uv_timer_t *timer)
+{
+    struct renewal *renewal = container_of(timer, struct renewal, timer);
+    uint64_t now_ms = clock_monotonic_ms();
+
+    ordered_take(renewal->node);
+    if (!renewal->node->lacks_certificate || now_ms >= renewal->tick_after_ms) {
+        renewal->tick_after_ms = now_ms + TICK_MS;
+        tick(renewal, now_ms);
+    }
+    CHECK(uv_timer_start(timer, timer_cb,
+                         renewal->node->lacks_certificate ? LACKING_TICK_MS : TICK_MS, 0) == 0);
+}
+
 void renewal_start(struct renewal *renewal, struct node *node)
 {
     struct reason why;
@@ -447,7 +461,9 @@ void renewal_start(struct renewal *renewal, struct node *node)
         renewal->warn_after_ms = clock_monotonic_ms() + WARN_MS;
     }
     CHECK(uv_timer_init(&node->loop, &renewal->timer) == 0);
-    CHECK(uv_timer_start(&renewal->timer, timer_cb, TICK_MS, TICK_MS) == 0);
+    renewal->tick_after_ms = clock_monotonic_ms() + TICK_MS;
+    CHECK(uv_timer_start(&renewal->timer, timer_cb,
+                         node->lacks_certificate ? LACKING_TICK_MS : TICK_MS, 0) == 0);
 }
 
 void renewal_stop(struct renewal *renewal)

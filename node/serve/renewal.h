@@ -27,7 +27,7 @@ struct renewal {
     uv_timer_t timer;
     struct proposal proposal;
     bool is_proposing;
-    uint64_t work_after_ms, propose_after_ms, warn_after_ms; /* Monotonic. */
+    uint64_t tick_after_ms, work_after_ms, propose_after_ms, warn_after_ms; /* Monotonic. */
 };
 
 /* Call before the log is opened: an expired TLS identity would keep this member from the others.

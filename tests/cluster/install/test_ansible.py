@@ -236,8 +236,7 @@ def test_a_node_that_cannot_start_with_new_acme_settings_gets_the_old_ones_back(
         fails 2 playbook
         grep -m 1 'has its old configuration again' /tmp/playbook
         within 60 on 1 'caisson status'
-        # After a failed start, a node rebuilds its metadata, and finds its certificate there up to two seconds later.
-        for number in 1 2 3; do within 10 serves acme-root.crt $number; done""")
+        serves acme-root.crt 1 2 3""")
 
 
 def test_the_last_playbook_installs_a_cluster_and_this_one_upgrades_it_under_load(shell):
