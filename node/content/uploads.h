@@ -109,7 +109,7 @@ struct session {
     struct list link;
     struct uploads *uploads;
     char *repository, *actor; /* In a copy, these are "" and the sending node. */
-    char *copied_repository;  /* That of the upload of which this is a copy; otherwise NULL. */
+    char *copied_repository;  /* In a copy, the upload's repository; otherwise NULL. */
     /* NULL if the session belongs to no user, as with a whole copy from another node. */
     struct upload_account *account;
     uint64_t charged;            /* Bytes of this session in its account. */
