@@ -291,7 +291,7 @@ def bench_large_image(options, say):
     most = large_image.MEMORY_MOST
     say("## Large models")
     say()
-    say(f"{options.layers} layers of {options.layer_gb:g} GB. Peak anonymous resident memory in MiB, sampled every "
+    say(f"Layers: {options.layers} of {options.layer_gb:g} GB. Peak anonymous resident memory in MiB, sampled every "
         f"50 ms, may reach {most}; {options.busy()}:")
     say()
     say("| | seconds | node 1 | node 2 | node 3 | small pulls: p99 in ms | slowest |")
